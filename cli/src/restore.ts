@@ -1,4 +1,6 @@
-/** `kubectl quorum restore`: reads a backup on the administrator's machine, checks it, and gives back what is in it. */
+/**
+ * `kubectl quorum restore`: decrypts and verifies a backup on the workstation, and extracts or applies its contents.
+ */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -19,7 +21,7 @@ import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
 import { bucketOptions, openPlace } from './restore-place.ts';
 
-/** Identities of a file: other lines are comments. @throws Error that does not show what is in the file */
+/** Reads the age identities in a file and ignores other lines. @throws Error that does not reveal the file's content */
 export function readIdentities(file: string): string[] {
   const lines = decodeSecret(readFileSync(file))
     .split('\n')
@@ -31,9 +33,10 @@ export function readIdentities(file: string): string[] {
 }
 
 /**
- * Reads a backup to its end; every byte is checked against the manifest and the index.
- * @param visit gets each file and need not read it; what it does counts only when this function returns
- * @throws Error that says what is wrong with it
+ * Reads a whole backup and verifies it against the manifest and the index.
+ * @param visit receives each file and may leave its body unread; the content is verified only when this function
+ * returns
+ * @throws Error with the cause and a remedy
  */
 export async function readBackup(
   place: Destination,
@@ -46,7 +49,7 @@ export async function readBackup(
     const index = await readArchive(await openArchive(place, name, ARCHIVE_FILE), identities, visit, manifest.archive);
     return { manifest, index };
   } catch (error) {
-    // Neither a broken connection nor a local file system error says anything about the backup.
+    // Connection and local file system errors do not mean that the backup is damaged.
     if (error instanceof BackupError || (error as NodeJS.ErrnoException).syscall !== undefined) throw error;
     const advice =
       error instanceof IdentityError
@@ -69,7 +72,7 @@ async function openArchive(place: Destination, name: string, file: string): Prom
   }
 }
 
-/** Files of the archive into a folder that must not exist yet; pieces of a stream become one file. */
+/** Returns a visitor that extracts files into a new directory. Numbered pieces of a stream are joined into one file. */
 async function writeTo(folder: string): Promise<(file: TarFile) => Promise<void>> {
   if (existsSync(folder)) throw new Error(`${folder} already exists. Pass a new directory to --to`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -92,8 +95,8 @@ interface Target {
 }
 
 /**
- * The operator prepares the namespace of an organization that was lost again, with the genesis and the directory of members as they are now.
- * Neither is in the way of a restore, but another genesis would be.
+ * Whether the operator has recreated this ConfigMap while preparing the namespace of a lost organization. The member
+ * directory and an identical genesis do not block a restore; a different genesis does.
  */
 function madeAgain(object: KubeObject, live: KubeObject): boolean {
   if (object.kind !== 'ConfigMap') return false;
@@ -105,12 +108,12 @@ function madeAgain(object: KubeObject, live: KubeObject): boolean {
   );
 }
 
-/** Once it is there, the operator prepares the namespace, and makes the keys that are missing then. */
+/** Once the CA Secret exists, the operator prepares the namespace and generates any keys that are still missing. */
 function isAuthority({ kind, metadata }: KubeObject): boolean {
   return kind === 'Secret' && metadata.name === objectNames.organizationCa;
 }
 
-/** Makes objects that are not there, the authority last. @throws Error before anything is made, when one of them is */
+/** Creates the objects, the CA last. @throws Error before creating anything if an object already exists */
 export async function apply(
   objects: readonly KubeObject[],
   wanted: readonly string[],
@@ -143,7 +146,7 @@ export async function apply(
         await client.create(typeOf(object), object);
         made.push(`${object.metadata.namespace}/${idOf(object)}`);
       } catch (error) {
-        // The operator was faster.
+        // The operator may have recreated the object in the meantime.
         const live = await client.get(typeOf(object), keyOf(object));
         if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists || !live || !madeAgain(object, live)) throw error;
       }
@@ -154,7 +157,7 @@ export async function apply(
   }
 }
 
-/** The complete backups, newest first. Those whose manifest cannot be read are named on standard error. */
+/** Lists complete backups, newest first. Backups with a damaged manifest are reported on standard error. */
 async function list(place: Destination): Promise<Stored[]> {
   const { stored, damaged } = await survey(place);
   for (const name of damaged) console.error(`Skipped backup ${name}: its manifest.json is damaged.`);
@@ -215,7 +218,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     const identities = readIdentities(values.identity);
     const objects: KubeObject[] = [];
     const write = values.to === undefined ? undefined : await writeTo(values.to);
-    // What was written before a fault was found cannot be trusted.
+    // Files extracted before an error cannot be trusted.
     const discard = (error: unknown): never => {
       if (values.to !== undefined) rmSync(values.to, { recursive: true });
       throw error;
@@ -233,7 +236,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
       console.log(`Chain data of ${node}: VolumeSnapshot ${snapshot} in the cluster${doubt}.`);
     }
     const { chain } = manifest;
-    // keys do not wait for gigabytes that nobody asked for
+    // Skip chain data with --apply: restoring keys should not wait for a download of gigabytes.
     if (chain && !values.apply) {
       const into = values.to === undefined ? undefined : join(values.to, 'chain');
       await unpackChain(await openArchive(place, name, chain.file).catch(discard), chain, identities, into).catch(

@@ -18,7 +18,7 @@ const user = `system:serviceaccount:default:${unique}`;
 const { kubectl } = clusterCommands(apiServer(), console.error);
 let api: ApiClient;
 
-/** As somebody who has nothing but a token. */
+/** Runs the CLI as a ServiceAccount that starts with no permissions. */
 async function run(...args: string[]) {
   try {
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [
@@ -33,7 +33,7 @@ async function run(...args: string[]) {
   }
 }
 
-/** What an administrator does about it: the commands that the message names, as they stand there. */
+/** Runs the `kubectl create` commands from an error message, as an administrator would. */
 async function give(message: string) {
   const commands = [...message.matchAll(/^ {2}kubectl (create .*)$/gm)];
   expect(commands, message).not.toEqual([]);
@@ -67,7 +67,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('who may read nothing is told each right that is missing, and by which command it is given', async () => {
+test('lists each missing permission and the commands that grant it', async () => {
   const { code, stdout } = await run('status');
   expect(code).toBe(0);
   for (const plural of ['consortiums', 'quorumnodes', 'tesseranodes', 'hsmsigners']) {
@@ -92,7 +92,7 @@ test.each([
   ['rotate account old --to new --signer alpha-signer -n default', '--verb=get --resource=hsmsigners+ -n default'],
   ['rotate tessera-key alpha-tessera -n default', '--verb=get --resource=tesseranodes+ -n default'],
   ['logs alpha-member', '--verb=list --resource=pods'],
-])('%s names what it lacks', async (command, ...rights) => {
+])('%s names its missing permissions', async (command, ...rights) => {
   const { stdout, stderr } = await run(...command.split(' '));
   for (const right of rights) {
     expect(stdout + stderr).toContain(`${right.replace('+', '.quorum-operator.io')}\n`);
@@ -100,7 +100,7 @@ test.each([
   }
 });
 
-test('who may see pods and not their logs is told so', async () => {
+test('names pods/log when the user can list pods but not read their logs', async () => {
   const metadata = { name: unique, namespace: 'default', labels: { 'quorum-operator.io/consortium': unique } };
   const containers = [{ name: 'geth', image: 'none' }];
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { serviceAccountName: unique, containers } };
@@ -118,7 +118,7 @@ test('who may see pods and not their logs is told so', async () => {
   await api.request('DELETE', path, { query: { gracePeriodSeconds: '0' } });
 });
 
-test('with that right, given as the message says, it shows the report; the exit code is for pipelines', async () => {
+test('shows the checklist once the suggested permission is granted, and honours --exit-code', async () => {
   await give((await run('checklist', unique)).stderr);
   await expect.poll(async () => (await run('checklist', unique)).code, { timeout: 30_000 }).toBe(0);
   const text = await run('checklist', unique, '--failing', '--exit-code');

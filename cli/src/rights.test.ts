@@ -5,13 +5,13 @@ import { explain, tellRight } from './rights.ts';
 const refused = (code: number, details?: object) =>
   new KubeApiError({ code, reason: 'NotFound', message: 'not found', request: 'PATCH /apis/x', ...{ details } });
 
-test('an object that is not there is named; a kind that is not there says that the operator is missing', () => {
+test('distinguishes a missing object from a missing operator installation', () => {
   const details = { name: 'nightly', group: 'quorum-operator.io', kind: 'quorumbackups' };
   expect(explain(refused(404, details))).toMatch(/^quorumbackups\.quorum-operator\.io nightly .*kubectl get/);
   expect(explain(refused(404))).toContain('helm install quorum-operator');
 });
 
-test('a right that somebody has already can be given to the next one, whatever he is called', () => {
+test('suggests a separate RoleBinding per user, and quotes unusual user names', () => {
   const told = (user: string) => tellRight({ user, verb: 'get', resource: 'pods/log', group: '', namespace: 'a' });
   const binding = (user: string) => /create rolebinding (\S+) .* --user=(.*) -n a$/m.exec(told(user))?.slice(1);
   expect(binding('eve')).toEqual(['quorum-get-pods-log-eve', 'eve']);

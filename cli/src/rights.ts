@@ -1,22 +1,22 @@
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 
-/** A right that the API server says is missing. */
+/** A permission that RBAC denied. */
 export interface MissingRight {
-  /** Who asked, as the API server knows them. */
+  /** The user name that the API server authenticated. */
   readonly user: string;
   readonly verb: string;
-  /** Resource with subresource: `pods/log`. */
+  /** Resource with any subresource, such as `pods/log`. */
   readonly resource: string;
-  /** Empty: the core group. */
+  /** Empty for the core group. */
   readonly group: string;
-  /** Undefined: the whole cluster. */
+  /** Undefined at the cluster scope. */
   readonly namespace?: string | undefined;
 }
 
 const REFUSAL =
   /User "(?<user>[^"]*)" cannot (?<verb>\S+) resource "(?<resource>[^"]+)" in API group "(?<group>[^"]*)"(?: in the namespace "(?<namespace>[^"]+)"| at the cluster scope)/;
 
-/** What a refusal by RBAC says is missing; undefined for anything else, admission policies among them. */
+/** Parses an RBAC denial. Returns undefined for other errors, including admission denials. */
 export function missingRight(error: unknown): MissingRight | undefined {
   if (!(error instanceof KubeApiError) || error.code !== 403) return undefined;
   const found = REFUSAL.exec(error.message)?.groups;
@@ -25,7 +25,7 @@ export function missingRight(error: unknown): MissingRight | undefined {
   return { user, verb, resource, group, namespace };
 }
 
-/** The right in words, and by which command an administrator gives it. */
+/** Describes a missing permission and the commands that grant it. */
 export function tellRight({ user, verb, resource, group, namespace }: MissingRight): string {
   const of = group === '' ? resource : `${resource}.${group}`;
   const [where, kind, scope] =
@@ -33,7 +33,7 @@ export function tellRight({ user, verb, resource, group, namespace }: MissingRig
       ? ['at the cluster scope', 'cluster', '']
       : [`in namespace ${namespace}`, '', ` -n ${namespace}`];
   const role = `quorum-${verb}-${resource.replace('/', '-')}`;
-  // the role is there already when somebody else was given the same right, and the binding must not be
+  // The Role is shared by all users who need this permission, so the binding's name must include the user.
   const binding = `${role}-${user.replace(/[^\w.:@-]/g, '-')}`;
   const who = /^[\w.:@/#-]+$/.test(user) ? user : `'${user.replaceAll("'", "'\\''")}'`;
   return (
@@ -43,7 +43,7 @@ export function tellRight({ user, verb, resource, group, namespace }: MissingRig
   );
 }
 
-/** What went wrong, in words; which right is missing, instead of a stack. */
+/** Formats an error for the user, without a stack trace. */
 export function explain(error: unknown): string {
   const right = missingRight(error);
   if (right !== undefined) return tellRight(right);

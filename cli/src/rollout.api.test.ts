@@ -42,7 +42,7 @@ afterAll(async () => {
 test.each([
   ['a whole Consortium', consortium, paths.consortium, paths.node],
   ['one node', `${namespace}/${name}`, paths.node, paths.consortium],
-])('roll-outs of %s are paused, and go on', async (_, target, path, other) => {
+])('pauses and resumes the rollout of %s', async (_, target, path, other) => {
   expect(await rollout('pause', target)).toContain(`${target} paused`);
   expect([await paused(path), await paused(other)]).toEqual([true, false]);
   expect(await rollout('resume', target)).toContain(`${target} resumed`);

@@ -16,7 +16,7 @@ const state = (nodes: QuorumNode[], change: object = {}): RolloutState => ({
   nodes,
 });
 
-test('nodes stand in the order in which a change reaches them, with what each waits for', () => {
+test('lists nodes in rollout order, with the reason for each wait', () => {
   const text = renderRollout(
     state([
       node('a-validator', 'Validator', { phase: 'Waiting', message: 'member z-member is outdated, too.' }),
@@ -33,7 +33,7 @@ test('nodes stand in the order in which a change reaches them, with what each wa
   `);
 });
 
-test('a pause of the consortium, and a chain that stands still, are said first', () => {
+test('shows a paused Consortium and a halted chain in the header', () => {
   const conditions = [
     { type: 'ChainProgressing', status: 'False', reason: 'ValidatorsMissing', message: 'two are away' },
   ];
@@ -48,7 +48,7 @@ test.each([
   ['Waiting', false],
   ['Failed', true],
   ['RolledBack', true],
-])('phase %s is broken: %s', (phase, broken) => {
+])('isBroken for phase %s returns %s', (phase, broken) => {
   expect(isBroken(state([node('one', 'Validator', { phase, message: '' })]))).toBe(broken);
 });
 
@@ -63,7 +63,7 @@ test.each([
   expect(isBroken(state([blocked]))).toBe(true);
 });
 
-test('a node whose latest spec the operator has not seen is not counted', () => {
+test('does not count a node as up to date until the operator has observed its latest spec', () => {
   const changed = node('one', 'Member', { phase: 'Complete', message: '' });
   changed.metadata.generation = 2;
   expect(renderRollout(state([changed]))).toMatch(/0 of 1 nodes.*Unknown/s);

@@ -12,7 +12,7 @@ import { listReadable } from './read.ts';
 import { tellRight } from './rights.ts';
 import { oneLine, table } from './table.ts';
 
-/** What `rollout status` shows, as it was read. */
+/** Input of `rollout status`. */
 export interface RolloutState {
   readonly consortiums: readonly Consortium[];
   readonly nodes: readonly QuorumNode[];
@@ -53,7 +53,7 @@ export function renderRollout(state: RolloutState, namespaces: readonly string[]
   );
 }
 
-/** A roll-out has failed or is blocked, a chain stands still, or the status is stale. */
+/** Whether a rollout has failed or is blocked, a chain has halted, or the status is stale. */
 export function isBroken(state: RolloutState): boolean {
   return (
     state.nodes.some(({ status }) => ['Failed', 'RolledBack'].includes(status?.rollout?.phase ?? '')) ||
@@ -63,7 +63,10 @@ export function isBroken(state: RolloutState): boolean {
   );
 }
 
-/** The stored phase is `Complete` as long as the pod matches its StatefulSet, even when that lacks the latest spec. */
+/**
+ * Derives the phase to display. The stored phase is `Complete` whenever the pod matches its StatefulSet, even if the
+ * StatefulSet lacks the latest spec.
+ */
 function phaseOf(node: QuorumNode): string {
   const phase = node.status?.rollout?.phase;
   if (phase === 'Failed' || phase === 'RolledBack') return phase;
@@ -73,7 +76,10 @@ function phaseOf(node: QuorumNode): string {
   return conditionOf(node, 'Reconciling')?.status === 'True' ? 'Waiting' : phase;
 }
 
-/** What keeps the latest spec from a node until somebody acts. A failed roll-out has its own phase and message. */
+/**
+ * Returns the problem that blocks a node's latest spec until a user acts. A failed rollout has its own phase and
+ * message.
+ */
 function obstacle(node: QuorumNode): string | undefined {
   const stalled = conditionOf(node, 'Stalled');
   const hasFailed = ['Failed', 'RolledBack'].includes(node.status?.rollout?.phase ?? '');
@@ -114,7 +120,7 @@ async function read(
     listReadable<Consortium & KubeObject>(client, CONSORTIUMS),
     listReadable<QuorumNode & KubeObject>(client, QUORUMNODES, namespaces),
   ]);
-  // half of it would look like a roll-out that is done
+  // A partial result would look like a completed rollout.
   const missing = [...consortiums.missing, ...nodes.missing];
   if (missing.length > 0) throw new Error(missing.map(tellRight).join('\n'));
   const found = consortiums.items.filter(({ metadata }) => name === undefined || metadata.name === name);

@@ -77,45 +77,65 @@ const nothing = { native: 0n, tokens: {}, open: 0 };
 const now = (changes: Partial<World>, more: Partial<Rotation> = {}) =>
   rotationSteps(signer(changes), { ...rotation, ...more }).find(({ state }) => state === 'now');
 
-describe('what is to be done now', () => {
+describe('the current step', () => {
   it.each<[string, Partial<World>, Partial<Rotation>, object]>([
     [
-      'the new key is declared together with its policies',
+      'declares the new key together with its policies',
       {},
       {},
       { id: 'declare', patch: { spec: { keys: both.keys, policies } } },
     ],
     [
-      'it is made',
+      'waits for the key to be generated',
       { ...both, accounts: ['default'], ready: 'False' },
       {},
       { id: 'make', detail: 'the key is being made' },
     ],
-    ['the operator looks', { ...both, accounts: ['default'], observed: 2 }, {}, { id: 'make' }],
-    ['doors take it', { ...both, ready: 'False' }, {}, { id: 'make' }],
-    ['a door takes it with its restart', both, { served: [OLD] }, { id: 'make', detail: /restarted/ }],
     [
-      'a key that was added without policies gets them before anything is waited for',
+      'waits for the operator to observe the new key',
+      { ...both, accounts: ['default'], observed: 2 },
+      {},
+      { id: 'make' },
+    ],
+    ['waits for the signer to become Ready with the new key', { ...both, ready: 'False' }, {}, { id: 'make' }],
+    [
+      'waits for the queried gateway to restart with the new key',
+      both,
+      { served: [OLD] },
+      { id: 'make', detail: /restarted/ },
+    ],
+    [
+      'first adds policies to a key that was declared without them',
       { ...unnamed, accounts: ['default'], ready: 'False' },
       {},
       { id: 'allow', patch: { spec: { policies } } },
     ],
     [
-      'the user is warned that such a key was open to all users',
+      'warns that a key without policies was open to all users',
       { ...unnamed, policies: unnamed.policies.slice(0, 1) },
       {},
       { id: 'allow', detail: /audit log/ },
     ],
-    ['policies name it although the old key is already retired', { ...unnamed, keys: over.keys }, {}, { id: 'allow' }],
     [
-      'no gateway has signed with it',
+      'adds the new key to policies even if the old key is already retired',
+      { ...unnamed, keys: over.keys },
+      {},
+      { id: 'allow' },
+    ],
+    [
+      'waits until a gateway has signed with the new key',
       { ...both, tested: {} },
       { moved: true },
       { id: 'verify', detail: /signer session/ },
     ],
-    ['a gateway does not have it yet', { ...both, started: ['default'] }, {}, { id: 'verify', detail: /node-0/ }],
     [
-      'it cannot sign, after an earlier release retired the old key',
+      'waits for a gateway that lacks the new key',
+      { ...both, started: ['default'] },
+      {},
+      { id: 'verify', detail: /node-0/ },
+    ],
+    [
+      'reports a new key that cannot sign after an earlier release retired the old key',
       {
         ...over,
         retired: ['default'],
@@ -126,41 +146,56 @@ describe('what is to be done now', () => {
       {},
       { id: 'verify', detail: /KEY_NOT_FOUND/ },
     ],
-    ['only the old key cannot sign', { ...both, ready: 'False', reason: 'AccountCannotSign' }, {}, { id: 'move' }],
     [
-      'audit anchors move to the new account',
+      'proceeds to the transfer if only the old key cannot sign',
+      { ...both, ready: 'False', reason: 'AccountCannotSign' },
+      {},
+      { id: 'move' },
+    ],
+    [
+      'moves audit anchors to the new account',
       { ...both, anchor: { account: 'default' } },
       { moved: true },
       { id: 'retire', patch: { spec: { audit: { anchor: { account: 'new' } } } } },
     ],
     [
-      'a gateway still has the old key',
+      'waits for a gateway that still has the old key',
       { ...over, retired: ['default'], started: ['default', 'new'] },
       {},
       { id: 'kept', detail: /node-0/ },
     ],
-    ['doors load them', { ...both, policies, doors: ['current', 'old'] }, {}, { id: 'load', detail: /node-1/ }],
-    ['old ones are not taken for those', { ...both, policies, observed: 2 }, {}, { id: 'make' }],
-    ['it is moved', { ...both, policies }, {}, { id: 'move' }],
     [
-      'a word is not enough while a door sees something',
+      'waits for gateways to load the policies',
+      { ...both, policies, doors: ['current', 'old'] },
+      {},
+      { id: 'load', detail: /node-1/ },
+    ],
+    [
+      'does not trust the policy status of an earlier generation',
+      { ...both, policies, observed: 2 },
+      {},
+      { id: 'make' },
+    ],
+    ['asks the user to transfer the assets', { ...both, policies }, {}, { id: 'move' }],
+    [
+      'ignores --moved while the gateway reports remaining assets',
       { ...both, policies },
       { moved: true, holdings: { native: 5n, tokens: { '0xaa': 7n, '0xbb': 0n }, open: 2 } },
       { id: 'move', detail: new RegExp(`^${OLD} .* 5 wei, 7 .*0xaa, 2 pending`) },
     ],
     [
-      'nor is an empty balance: contracts have owners, too',
+      'requires --moved even with an empty balance, because the account may own contracts',
       { ...both, policies },
       { holdings: nothing },
       { id: 'move' },
     ],
     [
-      'it is retired',
+      'retires the old key after the transfer',
       { ...both, policies },
       { moved: true, holdings: nothing },
       { id: 'retire', patch: { spec: { keys: over.keys } } },
     ],
-    ['the operator retires it', over, {}, { id: 'kept', detail: /not retired/ }],
+    ['waits for the operator to retire the old key', over, {}, { id: 'kept', detail: /not retired/ }],
   ])('%s', (_, world, more, expected) => {
     const step = now(world, more);
     const { detail, ...rest } = expected as { detail?: string | RegExp };
@@ -169,7 +204,7 @@ describe('what is to be done now', () => {
   });
 });
 
-it('is over when the old key is kept and signs no more', () => {
+it('completes when the old key is retired and no longer signs', () => {
   const steps = rotationSteps(signer({ ...over, retired: ['default'] }), rotation);
   expect(isComplete(steps)).toBe(true);
   expect(steps.at(-1)?.detail).toContain(OLD);
@@ -195,7 +230,7 @@ it('an account without policies needs none', () => {
   expect(now({ ...both, policies: [] }, { moved: true })?.patch).toEqual({ spec: { keys: over.keys } });
 });
 
-it('refuses what is no rotation', () => {
+it('refuses identical names, an unknown old key and a retired new key', () => {
   expect(() => rotationSteps(signer(), { ...rotation, to: 'default' })).toThrow(/different names/);
   expect(() => rotationSteps(signer(), { ...rotation, from: 'treasury' })).toThrow(/spec\.keys .*default/);
   expect(() => rotationSteps(signer(over), { ...rotation, from: 'new', to: 'default' })).toThrow(/retired/);
@@ -204,7 +239,7 @@ it('refuses what is no rotation', () => {
 describe('imported keys', () => {
   const imported = { address: OLD };
 
-  it('retiring one keeps its opt-in, and the last step warns of the copies', () => {
+  it('retiring an imported key keeps its imported field, and the last step warns about copies', () => {
     const keys = [{ name: 'default', imported }, { name: 'new' }];
     const retired = [{ name: 'default', imported, retired: true }, { name: 'new' }];
     expect(now({ ...both, keys, policies }, { moved: true })?.patch?.spec.keys).toEqual(retired);
@@ -212,7 +247,7 @@ describe('imported keys', () => {
     expect(steps.at(-1)).toMatchObject({ state: 'done', detail: expect.stringContaining('copies') });
   });
 
-  it('an imported target is not reported as made in the HSM', () => {
+  it('does not describe an imported new key as generated in the HSM', () => {
     const keys = [{ name: 'default' }, { name: 'new', imported: { address: NEW } }];
     expect(now({ keys, policies })).toMatchObject({ id: 'make', title: expect.stringContaining('imported') });
   });

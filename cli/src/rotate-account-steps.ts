@@ -1,25 +1,25 @@
-/** How far an account's rotation is, decided from what is declared and what is reported. Pure. */
+/** Derives the progress of an account rotation from the HsmSigner's spec and status. No I/O. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 
 export interface Rotation {
   /** Names in spec.keys. */
   readonly from: string;
   readonly to: string;
-  /** Somebody says that whatever the old account owned has been moved. */
+  /** Whether the user has confirmed that the old account's assets were transferred. */
   readonly moved: boolean;
-  /** What a door says of the old account; absent when none was asked. */
+  /** The old account's holdings according to a gateway. Absent if no gateway was queried. */
   readonly holdings?: Holdings | undefined;
-  /** Addresses that this door signs for. */
+  /** Addresses that the queried gateway signs for. */
   readonly served?: readonly string[] | undefined;
 }
 
-/** What an account still has. */
+/** An account's balances and pending transactions. */
 export interface Holdings {
   /** Wei. */
   readonly native: bigint;
-  /** By address, base units. */
+  /** ERC-20 balances in base units, keyed by contract address. */
   readonly tokens: Readonly<Record<string, bigint>>;
-  /** Transactions that are on their way. */
+  /** Number of pending transactions. */
   readonly open: number;
 }
 
@@ -32,9 +32,9 @@ export interface Step {
   readonly id: 'declare' | 'allow' | 'make' | 'load' | 'verify' | 'move' | 'retire' | 'kept';
   readonly title: string;
   readonly state: 'done' | 'now' | 'later';
-  /** Of a step that is done what was found, of the present one what is waited for. */
+  /** The result of a finished step, or the reason why the current step is waiting. */
   readonly detail?: string;
-  /** Of the present step, where it is for the user to declare something. */
+  /** The spec change that the current step needs from the user. */
   readonly patch?: SpecPatch;
 }
 
@@ -44,7 +44,9 @@ interface Found {
   patch?: SpecPatch | undefined;
 }
 
-/** @throws Error when there is no such account, or the two cannot be those of a rotation */
+/**
+ * @throws Error when the old key is unknown, the names are equal, or the new key is retired or has conflicting policies
+ */
 export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
   assertSensible(signer, rotation);
   const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => Found][] = [
@@ -97,7 +99,7 @@ function declared(signer: HsmSigner, rotation: Rotation): Found {
   return { done: false, patch: { spec: { keys: [...keys, { name: rotation.to }], ...policies } } };
 }
 
-/** Why the signer is not Ready for what is declared now; undefined when it is. */
+/** Returns the reason why the signer is not Ready for its current spec, if any. */
 function notReady({ status, metadata }: HsmSigner): string | undefined {
   const conditions = status?.conditions ?? [];
   const ready = conditions.find(({ type }) => type === 'Ready');
@@ -155,7 +157,7 @@ function loaded(signer: HsmSigner): Found {
   return { done: false, detail: `Waiting for ${behind.join(', ')}. This can take up to two minutes.` };
 }
 
-/** Gateways that satisfy `test` with the names of their accounts. An unreachable gateway reports none. */
+/** Names the gateways whose account names satisfy `test`. An unreachable gateway reports no accounts and is skipped. */
 function gatewaysWhere({ status }: HsmSigner, test: (accounts: readonly string[]) => boolean): string {
   const doors = status?.policies?.doors ?? [];
   return doors.flatMap(({ node, accounts }) => (accounts && test(accounts) ? [node] : [])).join(', ');

@@ -1,4 +1,4 @@
-/** The command against a real API server and a real door: the operator's part, status, is written by the test. */
+/** Tests the command against a real API server and gateway. The test writes the status in place of the operator. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -79,12 +79,12 @@ const atTheDoor = () => [
 
 const get = async () => (await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name }))!;
 
-/** What the operator does with a change: it makes keys, and says what doors go by. */
+/** Simulates a reconcile: reports an account for each key, and the policies that the gateways have loaded. */
 async function operatorLooks(verified = true): Promise<void> {
   const { spec, metadata } = await get();
   const accounts = spec.keys.map((key) => ({
     name: key.name,
-    // the door has one key, whose account is both: what it signs for is asked
+    // The test gateway has one key, and the command checks which addresses it serves, so both accounts share it.
     address: hsm.account.address,
     publicKey: `0x04${'ab'.repeat(64)}`,
     keyId: key.name,
@@ -99,7 +99,7 @@ async function operatorLooks(verified = true): Promise<void> {
   await client.patch(HSMSIGNERS, { namespace, name }, { status }, { subresource: 'status' });
 }
 
-test('from one account to the next, step by step', async () => {
+test('rotates an account step by step', async () => {
   await client.create(HSMSIGNERS, {
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'HsmSigner',
@@ -119,9 +119,9 @@ test('from one account to the next, step by step', async () => {
   const first = await run('--check');
   expect(first.code).toBe(1);
   expect(first.text).toContain('"name": "second"');
-  expect((await get()).spec.keys).toEqual([{ name: 'default' }]); // it changes nothing by itself
+  expect((await get()).spec.keys).toEqual([{ name: 'default' }]); // Unchanged without --apply.
 
-  // the operator writes the status between the look and the change
+  // The operator updates the status between the command's read and its patch.
   const patch = KubeClient.prototype.patch;
   const late = vi.spyOn(KubeClient.prototype, 'patch').mockImplementationOnce(async function (
     this: KubeClient,
@@ -142,7 +142,7 @@ test('from one account to the next, step by step', async () => {
   expect((await run('--apply', '--moved')).text).toMatch(/now .*signed with the new key/);
   await operatorLooks();
 
-  // the old account owns something, whatever is said
+  // A remaining balance overrides --moved.
   await chain.rpc('anvil_setBalance', [hsm.account.address, '0x64']);
   const owning = await run('--apply', '--moved', ...atTheDoor());
   expect(owning.text).toContain(' 100 wei');
@@ -160,7 +160,7 @@ test('from one account to the next, step by step', async () => {
   expect(over.text).toContain(hsm.account.address);
 });
 
-test('transactions on their way count as not moved', async () => {
+test('does not accept --moved while transactions are pending', async () => {
   await chain.rpc('evm_setAutomine', [false]);
   await chain.rpc('evm_setIntervalMining', [0]);
   const fields = { from: hsm.account.address, to: `0x${'33'.repeat(20)}` };
@@ -172,7 +172,7 @@ test('transactions on their way count as not moved', async () => {
   expect((await run('--moved', ...atTheDoor())).text).toMatch(/[1-9]\d* pending transaction/);
 });
 
-test('what comes from a repository is changed there', async () => {
+test('refuses --apply for an HsmSigner managed by GitOps', async () => {
   const labels = { 'kustomize.toolkit.fluxcd.io/name': 'network' };
   await client.patch(HSMSIGNERS, { namespace, name }, { metadata: { labels } });
   const before = (await get()).metadata.resourceVersion;

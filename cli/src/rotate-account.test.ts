@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { unfinished } from './rotate-account.ts';
 
-test('an open transaction of the old account counts behind pages of newer ones of others', async () => {
+test("counts a pending transaction that follows a full page of other accounts' transactions", async () => {
   const asked: string[] = [];
   const pages: Record<string, object> = {
     '/v1/transactions?all=true&limit=200&state=sent': { transactions: Array(200).fill({ from: '0x02' }), next: 'last' },

@@ -69,8 +69,8 @@ Permissions: get on hsmsigners, and patch with --apply. With --token-file, acces
 });
 
 /**
- * Changes the spec as it was read: what somebody else has changed meanwhile is not written over. The status is written all the time, and
- * is no reason to refuse.
+ * Patches the spec only if its generation is unchanged, so concurrent edits are not overwritten. Conflicts caused by
+ * the operator's frequent status writes are retried.
  */
 async function declare(client: KubeClient, found: Signer, patch: object): Promise<void> {
   const { name, namespace, generation } = found.metadata;
@@ -94,7 +94,7 @@ async function read(client: KubeClient, namespace: string, name: string): Promis
   return found;
 }
 
-/** Marks that programs which apply from repositories leave on what is theirs. */
+/** Labels and annotations that Argo CD, Flux and Helm set on the objects they manage. */
 const marks = [
   'argocd.argoproj.io/tracking-id',
   'argocd.argoproj.io/instance',
@@ -103,14 +103,14 @@ const marks = [
   'meta.helm.sh/release-name',
 ];
 
-/** What says that an object comes from a repository or a release; undefined when nothing does. */
+/** Returns the label or annotation that shows GitOps or Helm management, if any. */
 export function repositoryOf({ metadata }: KubeObject): string | undefined {
   const { labels = {}, annotations = {} } = metadata;
   const found = marks.find((mark) => mark in labels || mark in annotations);
   return found && `${found}: ${labels[found] ?? annotations[found]}`;
 }
 
-/** Asks a gateway what an account still has, and for which accounts it signs. */
+/** Queries a gateway for an account's holdings and for the addresses that it signs for. */
 async function askDoor(
   door: SignerDoor,
   address: string,
@@ -147,7 +147,10 @@ async function askDoor(
   };
 }
 
-/** Transactions that the signer has accepted and that are in no block yet. Those of other accounts, which are newer, fill whole pages before them. */
+/**
+ * Counts an account's accepted transactions that are not yet in a block. Reads all pages, because newer transactions of
+ * other accounts can fill the first ones.
+ */
 export async function unfinished(door: Pick<SignerDoor, 'call'>, address: string): Promise<number> {
   let count = 0;
   for (const state of ['accepted', 'signed', 'sent']) {

@@ -1,4 +1,4 @@
-/** The command against a real API server; the operator's part, status, is written by the test. */
+/** Tests the command against a real API server. The test writes the status in place of the operator. */
 
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -70,7 +70,7 @@ const setKeys = (...names: string[]) =>
     { subresource: 'status' },
   );
 
-test('asks by annotation, leaves spec alone, and waits until the new key is in use', async () => {
+test('requests a rotation by annotation, leaves the spec unchanged, and waits for the new key', async () => {
   await setKeys('default');
   const before = (await client.get(TESSERANODES, { namespace, name }))!;
   const waiting = run(name, '--wait', '60');
@@ -90,10 +90,10 @@ test('asks by annotation, leaves spec alone, and waits until the new key is in u
   expect(after.metadata.generation).toBe(before.metadata.generation);
 });
 
-test('that no new key comes is an error with what the conditions say', async () => {
+test('fails with the condition messages when no new key appears in time', async () => {
   await expect(run(name, '--wait', '1')).rejects.toThrow(/\b1 s\b.*Ready: .*KeysAvailable: /);
 });
 
-test('a TesseraNode that is not there is named', async () => {
+test('names a TesseraNode that does not exist', async () => {
   await expect(run('nobody')).rejects.toThrow(/TesseraNode .*nobody/);
 });

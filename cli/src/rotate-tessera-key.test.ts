@@ -15,12 +15,12 @@ const key = (name: string, current: boolean, createdAt?: string) => ({
   ...(createdAt ? { createdAt } : {}),
 });
 
-test('each time another value is asked with, for all keys or one', () => {
+test('builds a timestamped request for all keys or for one key', () => {
   expect(rotationValue(manager(sealed, inVault), undefined, now)).toBe('2026-03-01T12:00:00.000Z');
   expect(rotationValue(manager(sealed, inVault), 'default', now)).toBe('default@2026-03-01T12:00:00.000Z');
 });
 
-test('what the operator cannot make is not asked for', () => {
+test('refuses unknown keys and keys that the operator does not manage', () => {
   expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/\bnope\b.*spec\.keys .*default/);
   expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/\bother: .*vault/);
   expect(() =>
@@ -28,7 +28,7 @@ test('what the operator cannot make is not asked for', () => {
   ).toThrow(/\bown: .*Secret/);
 });
 
-test('keys are listed with use and age, and nothing is said of an age that is not known', () => {
+test('lists keys with status and age, and a dash for an unknown age', () => {
   const keys = [key('default-g2', true, '2026-02-01T12:00:00Z'), key('default', false)];
   expect(renderKeys(keys, now)).toMatchInlineSnapshot(`
     "KEY         STATUS        SOURCE     AGE (DAYS)  PUBLIC KEY
@@ -39,7 +39,7 @@ test('keys are listed with use and age, and nothing is said of an age that is no
   expect(renderKeys([], now)).toBe('The TesseraNode reports no keys yet.\n');
 });
 
-test('a key is new when it is in use and was not there before', () => {
+test('treats a key as new only if it is in use and was not listed before', () => {
   const before = [key('default', true)];
   expect(newKeys(before, [key('default', true)])).toEqual([]);
   expect(newKeys(before, [key('default-g2', true), key('default', false)])).toEqual(['default-g2']);

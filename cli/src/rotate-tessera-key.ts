@@ -14,7 +14,7 @@ import { table } from './table.ts';
 
 type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 
-/** The value to write. @throws Error saying why nothing can be asked for. */
+/** Builds the value of the rotation annotation. @throws Error when no selected key can be rotated */
 export function rotationValue({ spec, metadata }: TesseraNode, key: string | undefined, now: Date): string {
   const listed = spec.keys.map(({ name }) => name).join(', ');
   const wanted = spec.keys.filter(({ name }) => key === undefined || name === key);
@@ -27,7 +27,6 @@ export function rotationValue({ spec, metadata }: TesseraNode, key: string | und
   return key === undefined ? now.toISOString() : `${key}@${now.toISOString()}`;
 }
 
-/** One line a key: the current ones first. */
 export function renderKeys(keys: Keys, now: Date): string {
   if (keys.length === 0) return 'The TesseraNode reports no keys yet.\n';
   const days = (createdAt: string | undefined) =>
@@ -48,7 +47,7 @@ export function newKeys(before: Keys, after: Keys): string[] {
   return after.filter(({ name, current }) => current && !known.has(name)).map(({ name }) => name);
 }
 
-/** Waits for the operator: a new key is current, and the manager Ready with it. */
+/** Waits until a new key is current and the TesseraNode is Ready. */
 async function waitFor(
   client: KubeClient,
   key: { namespace: string; name: string },

@@ -17,7 +17,7 @@ export interface SealTarget {
 }
 
 /**
- * The Secret that the operator would have created, had it generated this key.
+ * Builds the Secret that the operator would have created if it had generated this key.
  * @throws Error when the TesseraNode could not use the Secret
  */
 export function sealTesseraKey(target: SealTarget, key: TesseraKey): KubeObject {

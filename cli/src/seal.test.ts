@@ -1,4 +1,4 @@
-/** The command with a stand-in for the API server, and a software RSA key in place of the HSM's. */
+/** Tests the command with a stand-in for the API server, and a software RSA key in place of the HSM's. */
 import { generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ import { PUBLIC_KEY, tesseraNode } from '@quorum-operator/operator/test/tessera-
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { seal } from './seal.ts';
 
-/** By `<namespace>/<name>`. */
+/** Keyed by `<namespace>/<name>`. */
 const objects = new Map<string, object>();
 // Test files share their imports, so vi.mock would miss a command that an earlier file has loaded.
 const get = vi
@@ -54,7 +54,7 @@ async function run(...args: string[]): Promise<string> {
   }
 }
 
-test('before the TesseraNode exists, it prints a Secret that the operator accepts and the sealing key opens', async () => {
+test('prints a Secret that the operator accepts and the sealing key decrypts, before the TesseraNode exists', async () => {
   const output = await run();
   const secret = JSON.parse(output);
   const deps = {

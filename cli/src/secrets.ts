@@ -3,13 +3,13 @@ import type { Readable, Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { decodeSecret, isText, rawSecret } from '@quorum-operator/common/formats/secret-file.ts';
 
-/** A terminal, as much of it as is needed to read without echo. */
+/** The parts of a terminal that reading without echo needs. */
 export type Terminal = Readable & { isTTY?: boolean; setRawMode?(raw: boolean): unknown };
 
 export interface SecretSource {
-  /** `--password-file` and the like; `-` is standard input. */
+  /** Value of an option such as `--password-file`. `-` is standard input. */
   file?: string | undefined;
-  /** What is asked for at a terminal. */
+  /** Text of the terminal prompt. */
   prompt: string;
   /** The option to name when there is no terminal. */
   option: string;
@@ -22,15 +22,19 @@ export function readSecretFile(option: string, file: string, input?: Readable): 
   });
 }
 
-/** The password in a file, and then as earlier versions read the file, if that differs: a user may have enrolled with either. */
+/**
+ * Decodes a password file, and adds the raw reading of earlier versions if it differs. A user may have enrolled with
+ * either.
+ */
 export function passwordSpellings(bytes: Buffer): string[] {
   return [...new Set([decodeSecret(bytes), rawSecret(bytes)])];
 }
 
 /**
- * Reads a password or code from a file or, without echo, from the terminal; never from arguments, which others see.
- * @returns the secret, followed by its other spelling if the file has one
- * @throws Error when there is neither, or it is empty
+ * Reads a password or code from a file, or from the terminal without echo. Never from arguments, which other users can
+ * see.
+ * @returns the secret, followed by its alternative spelling if the file has one
+ * @throws Error when there is no file and no terminal, or the secret is empty
  */
 export async function readSpellings(
   { file, prompt, option }: SecretSource,
@@ -45,12 +49,12 @@ export async function readSpellings(
   return spellings;
 }
 
-/** The first of `readSpellings`. */
+/** Returns the primary spelling from `readSpellings`. */
 export async function readSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
   return (await readSpellings(source, input, output))[0]!;
 }
 
-/** Twice, so that a slip of the finger shows. */
+/** Reads a new secret. At a terminal, prompts twice to catch typos. */
 export async function readNewSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
   const first = await readSecret(source, input, output);
   if (source.file !== undefined) {
@@ -76,7 +80,7 @@ export function askHidden(prompt: string, option: string, input: Terminal, outpu
       ),
     );
   }
-  // Echo goes off first, or input that follows the prompt at once would be shown.
+  // Disable echo before prompting, or input that follows the prompt immediately would be shown.
   input.setRawMode(true);
   output.write(`${prompt}: `);
   return new Promise((resolve, reject) => {

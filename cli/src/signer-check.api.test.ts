@@ -1,4 +1,6 @@
-/** The command and its controller against an API server. No kubelet runs here, so the test plays the Job's pod. */
+/**
+ * Tests the command and its controller against an API server. There is no kubelet, so the test simulates the Job's pod.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +36,7 @@ const start = (): Promise<TestOperator> => startOperator(apiServer().kubeconfig,
 const setPins = (stringData: object, annotations = {}) =>
   api.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'pins', namespace, annotations }, stringData });
 
-/** A kubeconfig with the Role of docs/signer-check.md and nothing else. */
+/** Writes a kubeconfig whose user has only the Role from docs/signer-check.md. */
 async function createUser(): Promise<void> {
   const page = readFileSync(join(import.meta.dirname, '../../docs/signer-check.md'), 'utf8');
   const role = parseAllDocuments(/```yaml\n(apiVersion: rbac[^`]+)```/.exec(page)![1]!)[0]!.toJS();
@@ -106,7 +108,7 @@ const mountedPins = (job: KubeObject): string[] =>
     .filter(({ secret }: KubeObject) => secret?.secretName === 'pins')
     .flatMap(({ secret }: KubeObject) => secret.items.map(({ key }: { key: string }) => key));
 
-/** Creates the Job's pod, which Pod Security `restricted` must admit, and ends it. */
+/** Creates the Job's pod, which Pod Security `restricted` must admit, and marks it terminated. */
 async function endPod(job: KubeObject, service: PinOutcome): Promise<void> {
   const { metadata, spec } = job.spec.template;
   const own = { ...metadata, name: `check-${seen.size}`, namespace, ownerReferences: [controllerReference(job)] };
@@ -119,7 +121,7 @@ async function endPod(job: KubeObject, service: PinOutcome): Promise<void> {
   await client.patch(PODS, keyOf(pod), { status: { containerStatuses } }, { subresource: 'status' });
 }
 
-it('a user without access to Secrets runs checks, and all of them together try a wrong PIN once', async () => {
+it('lets a user without Secret access run checks, and tries a wrong PIN only once across checks', async () => {
   await setPins({ 'account-pin': 'right', 'service-pin': 'wrong', 'so-pin': 'officer' });
   const first = command();
   const job = await nextJob();

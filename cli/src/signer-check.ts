@@ -1,4 +1,4 @@
-/** `kubectl quorum signer check`: asks the operator for a check Job, and prints its report. */
+/** `kubectl quorum signer check`: requests a check Job from the operator and prints its report. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
@@ -35,7 +35,10 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
   }
 }
 
-/** A ConfigMap, not an annotation: whoever may patch an HsmSigner can replace its module, which receives the PINs. */
+/**
+ * The request is a ConfigMap, not an annotation: a user who may patch an HsmSigner can replace its module, which
+ * receives the PINs.
+ */
 function checkRequest({ apiVersion, kind, metadata: { name, namespace, uid } }: KubeObject): KubeObject {
   return {
     apiVersion: 'v1',
@@ -61,7 +64,7 @@ async function waitForReport(
     (await client.get(CONFIGMAPS, { namespace, name }))?.data;
   const end = performance.now() + seconds * 1000;
   while (performance.now() < end) {
-    // Another user's request may have replaced ours. It is later, so its report will do.
+    // Another user's request may have replaced ours. That request is newer, so its report is valid too.
     const [asked, answer] = await Promise.all([read(checkNames.request(signer)), read(checkNames.report(signer))]);
     if (answer?.report && answer.request === asked?.request) return JSON.parse(answer.report) as CheckReport;
     await sleep(POLL_MS);
@@ -72,7 +75,7 @@ async function waitForReport(
 }
 
 export function renderCheck({ namespace, signer, passed, findings }: CheckReport): string {
-  // A module chooses some of this text, and must not control the terminal.
+  // Part of this text comes from the PKCS#11 module, so strip terminal control characters.
   const plain = (text: string): string => text.replace(/\p{Cc}+/gu, ' ');
   const lines = findings.flatMap(({ result, step, token = '', message, advice }) => {
     const head = `${result.toUpperCase()}  ${step.padEnd(10)}  ${token.padEnd(7)}  `;

@@ -7,7 +7,7 @@ export type DoorOptions = { readonly token: string } & (
   | (Address & { readonly ca: string })
 );
 
-/** The gateway refused; the message says why and what to do. */
+/** An error response from the gateway. The message contains the cause and the remedy. */
 export class DoorError extends Error {
   override name = 'DoorError';
   readonly reason: string;
@@ -20,7 +20,7 @@ export class DoorError extends Error {
   }
 }
 
-/** REST at a signer's gateway. */
+/** REST client for a signing gateway. */
 export class SignerDoor {
   readonly #options: DoorOptions;
   readonly #agent: Agent;
@@ -32,7 +32,7 @@ export class SignerDoor {
 
   /**
    * @param headers such as `quorum-session`
-   * @throws DoorError; Error when the gateway cannot be reached or trusted
+   * @throws GatewayError; Error when the gateway cannot be reached or trusted
    */
   call<T>(method: string, path: string, body?: object, headers: Record<string, string> = {}): Promise<T> {
     const { url, token } = this.#options;
@@ -75,7 +75,7 @@ export class SignerDoor {
   }
 }
 
-/** For a failure after the connection was made. The agent explains the earlier ones. */
+/** Wraps a failure on an established connection. The agent explains connection failures. */
 function interrupted(url: string, error: Error): Error {
   return new Error(`the request to ${url} got no response and may have been executed: ${error.message}`, {
     cause: error,

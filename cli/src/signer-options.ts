@@ -5,7 +5,7 @@ import { routeOptions } from './route/options.ts';
 import { withRoute } from './route/route.ts';
 import { SignerDoor } from './signer-door.ts';
 
-/** How to reach a gateway, and the caller's identity. */
+/** Options for the route to a gateway and for the caller's JWT. */
 export const gatewayOptions = { '--token-file <FILE>': 'File that contains your JWT', ...routeOptions } as const;
 
 export const signerOptions = {
@@ -35,16 +35,16 @@ export type Values = ValuesOf<typeof signerOptions>;
 
 export type DoorValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 'signer'>>;
 
-/** The caller's JWT. @throws Error when there is no token */
+/** Reads the caller's JWT. @throws Error when there is no token */
 export async function tokenOf(values: DoorValues): Promise<string> {
   const file = values['token-file'];
   if (file === undefined)
     throw new Error('--token-file is required. Pass a file that contains your JWT for this organization');
-  // A proxy in front of the gateway may take tokens that are not JWTs. JSON without a token is no token.
+  // A proxy in front of the gateway may accept tokens that are not JWTs. JSON without a token field is rejected.
   return readTokenFile(file, (value) => /^(?![{["])[\x21-\x7e]+$/.test(value));
 }
 
-/** Calls `use` with the signer's gateway and the caller's JWT, and then removes the route. */
+/** Calls `use` with the signer's gateway and the caller's JWT, then closes the route. */
 export async function withGateway<T>(
   values: DoorValues,
   use: (door: SignerDoor, token: string, signer: string | undefined) => Promise<T>,
@@ -55,7 +55,7 @@ export async function withGateway<T>(
 
 type SecretOption = 'password-file' | 'new-password-file' | 'pin-file' | 'code-file';
 
-/** Where a secret comes from. */
+/** Builds the SecretSource for an option. */
 export const sourceOf = (values: Values, option: SecretOption, prompt: string) => ({
   file: values[option],
   prompt,

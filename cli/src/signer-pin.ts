@@ -1,4 +1,4 @@
-/** The account token's current PIN, for `signer init` and `pin rotate --changed-at-token`. */
+/** Reads the account token's current PIN, for `signer init` and `pin rotate --changed-at-token`. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
@@ -11,21 +11,21 @@ import type { Values } from './signer-options.ts';
 
 export interface CurrentPin {
   readonly pin: string;
-  /** Adds the other encoding, if there is one, to the gateway's refusal of this PIN. */
+  /** Rethrows the gateway's wrong-PIN error with a hint about the other encoding, if there is one. */
   rethrow(error: unknown): never;
 }
 
 interface PinSource {
-  /** For errors. */
+  /** Description of the source, for error messages. */
   readonly name: string;
   readonly text: string;
   readonly raw: string;
 }
 
 /**
- * Earlier versions put a file's byte order mark into the PIN. A token locks after a few wrong PINs, so the two encodings are never
- * tried in turn: where either could be right, the user must choose.
- * @throws Error that says what to do
+ * Reads the current PIN. Earlier versions included a file's byte order mark in the PIN. A token locks after a few wrong
+ * PINs, so only one encoding is tried, and the user must choose if either could be right.
+ * @throws Error with a remedy
  */
 export async function currentPin(values: Values, door: SignerDoor): Promise<CurrentPin> {
   const { 'pin-encoding': chosen, 'pin-file': file } = values;

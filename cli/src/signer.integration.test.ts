@@ -1,4 +1,4 @@
-/** The program itself, against a real door with a real token: what people type, and what they get back. */
+/** Runs the CLI against a real gateway and HSM token. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -50,7 +50,7 @@ function quorum(args: string[], input = ''): Promise<Output> {
   });
 }
 
-/** `kubectl quorum signer …` as one of the users, in this process: starting another takes seconds. */
+/** Runs `kubectl quorum signer …` as the given user. Runs in-process, because starting a process takes seconds. */
 async function as(user: string, ...args: string[]): Promise<Output> {
   let stdout = '';
   const write = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
@@ -100,11 +100,11 @@ const signing = (session: string) =>
     { token: bearer, headers: { 'quorum-session': session } },
   );
 
-describe('the life of a user', () => {
+describe('the user lifecycle', () => {
   const password = (user: string) => ['--password-file', join(folder, `${user}.password`)];
   const fresh = (user: string) => ['--new-password-file', join(folder, `${user}.password`)];
 
-  test('init, invite, enrol, session: and the session signs', async () => {
+  test('init, invite, enrol and session produce a session that the gateway accepts', async () => {
     await vi.waitFor(
       async () => {
         const begun = await as('admin', 'init', ...fresh('admin'), '--pin-file', file('pin', '\uFEFF48151623\r\n'));
@@ -122,7 +122,7 @@ describe('the life of a user', () => {
     const secret = join(folder, 'alice.session');
     expect(await as('alice', 'session', ...password('alice'), '--secret-file', secret)).toMatchObject({ code: 0 });
     const session = readFileSync(secret, 'utf8').trim();
-    // the node is not there: what comes after the session has been accepted is said
+    // There is no node, so node_unavailable shows that the session was accepted.
     expect((await signing(session)).body.error.data.reason).toBe('node_unavailable');
     expect((await signing('x'.repeat(43))).body.error.data.reason).toBe('session_invalid');
     expect((await as('alice', 'sessions')).stdout).toContain('alice');
@@ -130,7 +130,7 @@ describe('the life of a user', () => {
     expect((await signing(session)).body.error.data.reason).toBe('session_invalid');
   });
 
-  test('pin rotate with the session of an administrator, and all that needs no password', async () => {
+  test("rotates the PIN with an administrator's session, and manages users and passwords", async () => {
     const secret = join(folder, 'admin.session');
     await as('admin', 'session', ...password('admin'), '--secret-file', secret);
     const rotated = await as('admin', 'pin', 'rotate', '--session-file', secret);
@@ -155,7 +155,7 @@ describe('the life of a user', () => {
     expect((await as('admin', 'delete', 'admin')).stderr).toContain('last administrator');
   });
 
-  test('without the scope, administration is refused with the scope to ask for', async () => {
+  test('refuses administration without the signer:admin scope, and names the scope', async () => {
     expect((await as('alice', 'users')).stderr).toContain('signer:admin');
   });
 });
@@ -213,7 +213,7 @@ describe('files with a byte order mark', () => {
   });
 });
 
-test('what is missing is said, and secrets are no arguments', async () => {
+test('names missing options, and refuses a password as an argument', async () => {
   await expect(signer(['session'])).rejects.toThrow(/^--token-file .*required/);
   await expect(signer(['session', '--token-file', join(folder, 'alice.jwt')])).rejects.toThrow(/ -n\b.*--url/);
   await expect(signer(['nothing'])).rejects.toThrow(/signer nothing\b.*--help/);
@@ -229,7 +229,7 @@ test('what is missing is said, and secrets are no arguments', async () => {
   await expect(stranger).rejects.toThrow(/--ca-file.*--tls-server-name/);
 });
 
-describe('at a terminal', () => {
+describe('terminal prompts', () => {
   function terminal() {
     const raw: boolean[] = [];
     const input = Object.assign(new PassThrough(), { isTTY: true, setRawMode: (mode: boolean) => raw.push(mode) });
@@ -246,7 +246,7 @@ describe('at a terminal', () => {
     expect(raw).toEqual([true, false]);
   });
 
-  test('a new one is typed twice', async () => {
+  test('a new password is refused if its two entries differ', async () => {
     const { input, output } = terminal();
     const source = { prompt: 'new', option: '--new-password-file' };
     const reading = readNewSecret(source, input, output);
@@ -255,7 +255,7 @@ describe('at a terminal', () => {
     await expect(reading).rejects.toThrow('match');
   });
 
-  test('Ctrl-C stops', async () => {
+  test('Ctrl-C aborts the prompt and restores the terminal', async () => {
     const { input, output, raw } = terminal();
     const reading = readSecret({ prompt: 'your password', option: '--password-file' }, input, output);
     input.write('abc\u0003');

@@ -24,7 +24,7 @@ interface Session {
   expiresAt: string;
 }
 
-/** One run of `kubectl quorum signer`. */
+/** Context of one `kubectl quorum signer` action. */
 interface Run {
   readonly values: Values;
   readonly rest: string[];
@@ -112,7 +112,7 @@ async function withPassword<T>([first, ...others]: string[], call: (password: st
   }
 }
 
-/** Calls with the header that opens the organization key: a session's secret, else the password. */
+/** Calls with the header that unlocks the organization key: a session secret if given, otherwise the password. */
 async function withProof<T>({ values }: Run, call: (headers: Record<string, string>) => Promise<T>): Promise<T> {
   const file = values['session-file'];
   if (file !== undefined) return call({ 'quorum-session': await readSession(file) });
@@ -161,20 +161,20 @@ async function invite(run: Run): Promise<void> {
   );
 }
 
-/** The issuer that a token names; the door verifies it, this only reads it. */
+/** Reads the `iss` claim without verifying the token, which the gateway does. */
 function issuerOf(token: string): string {
   try {
     const { iss } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8'));
     if (typeof iss === 'string') return iss;
   } catch {
-    // said below
+    // Reported below.
   }
   throw new Error('--token-file does not contain a JWT with an "iss" claim. Pass --issuer URL');
 }
 
 async function writePrivate(file: string, secret: string): Promise<void> {
   await writeFile(file, `${secret}\n`, { mode: 0o600 });
-  await chmod(file, 0o600); // of a file that was there before
+  await chmod(file, 0o600); // `mode` does not apply to an existing file.
 }
 
 async function enrol({ values, door, print }: Run): Promise<void> {

@@ -13,7 +13,7 @@ import { commands } from './commands.ts';
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));
 const made = join(folder, 'kubectl-quorum');
-/** As somebody has it: the file alone, in a folder without modules. */
+/** The bundle as users install it: a single file with no node_modules beside it. */
 const file = join(folder, 'bin', 'kubectl-quorum');
 
 /** The host's Node.js comes first, and the pinned one last. The host's may be as old as version 20. */
@@ -43,11 +43,11 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('it runs by itself, and has its version built in', () => {
+test('the bundle runs standalone and has its version built in', () => {
   expect(run('--version')).toMatchObject({ status: 0, stdout: `kubectl-quorum ${packageFile.version}\n` });
 });
 
-test('as an npm package it installs without a registry, and needs nothing besides', () => {
+test('the npm package installs offline and has no dependencies', () => {
   const { dependencies, scripts, engines } = JSON.parse(readFileSync(join(made, 'package.json'), 'utf8'));
   expect({ dependencies, scripts }).toEqual({});
   const packed = execute('npm', 'pack', made, '--silent');
@@ -64,10 +64,10 @@ test('as an npm package it installs without a registry, and needs nothing beside
 });
 
 test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
-  'it installs from a git URL of the last commit, and again over itself (QUORUM_NIGHTLY=1)',
+  'the plugin installs and reinstalls from a git URL of the last commit (QUORUM_NIGHTLY=1)',
   () => {
     const prefix = join(folder, 'from-git');
-    // The user's registry settings stay. Those that `npm test` exports would not be in a user's shell.
+    // Keep the user's registry settings, but drop the npm_ variables that `npm test` exports.
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'));
     const env = { ...Object.fromEntries(inherited), PATH };
     for (const round of ['first', 'second']) {
@@ -96,7 +96,7 @@ test('npm ci in a checkout builds no plugin', () => {
   expect(prepare('pack')).toMatchObject({ status: 1, stderr: expect.stringContaining('npm ci failed') });
 });
 
-test('help names every command, and each has help of its own', () => {
+test('--help lists every command, and each command has its own help', () => {
   const { stdout } = run('--help');
   expect(commands).not.toEqual([]);
   for (const { name } of commands) expect(stdout).toMatch(new RegExp(`^  ${name} `, 'm'));
@@ -107,13 +107,13 @@ test('help names every command, and each has help of its own', () => {
   }
 });
 
-test('kubectl completes commands and what follows them', () => {
+test('completes commands and their actions for kubectl', () => {
   expect(run('__complete', 'ch').stdout).toMatch(/^checklist\t[^\n]+\n:4\n$/);
   expect(run('__complete', 'checklist', 'v').stdout).toBe('verify\n:4\n');
   expect(run('completion').stdout).toContain('kubectl-quorum __complete "$@"');
 });
 
-test('what is wrong is told in a line and by the exit code', () => {
+test('reports usage errors in one line with a nonzero exit code', () => {
   expect(run('statsu')).toMatchObject({ status: 1, stderr: expect.stringContaining('command statsu') });
   for (const args of [[], ['rotate', 'account'], ['export']])
     expect(run(...args)).toMatchObject({ status: 2, stdout: expect.stringContaining('Usage:') });
@@ -136,12 +136,12 @@ test.each([
   ['relay --to alpha-signer', /--to alpha-signer: .*HOST:PORT/],
   ['relay --to alpha-signer:8443 --listen 99999', /--listen 99999: .*port/],
   ['signer users --token-file LICENSE', /--token-file LICENSE: .*JWT/],
-])('%s: it says what to write', (command, told) => {
+])('%s fails with the expected syntax', (command, told) => {
   copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
   expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(told) });
 });
 
-test('a page is checked without a cluster', () => {
+test('checklist verify works without a cluster', () => {
   const page = join(folder, 'page.html');
   writeFileSync(page, renderHtml(viewOf(report(), new Date())) + unsigned);
   expect(run('checklist', 'verify', page)).toMatchObject({

@@ -31,7 +31,7 @@ Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With
       const shown = selected(state, name, namespaces);
       const resources = [...shown.consortiums, ...membersOf(shown)];
       const now = new Date();
-      // Without any resource, nothing would name the operator's namespace.
+      // If nothing is selected, take the operator's namespace from the unselected Consortiums.
       const reporting = resources.length > 0 ? resources : state.consortiums;
       const freshness = await readFreshness(client, reporting, unattended(shown, now, checklists));
       process.stdout.write(

@@ -73,7 +73,7 @@ function inNamespace(state: NetworkState, namespace: string): NetworkState {
 }
 
 describe('a healthy network', () => {
-  test('has no problem, and the record of a block has no age', () => {
+  test('reports no problems and shows no block age', () => {
     expect(isHealthy(network(), now)).toBe(true);
     expect(renderStatus(network(), now)).toMatchInlineSnapshot(`
       "Consortium demo, chain 83210, Development, Ready
@@ -120,7 +120,7 @@ describe('a healthy network', () => {
   });
 });
 
-describe('a fault is reported once, with its runbook', () => {
+describe('problem reporting', () => {
   const stale = [condition('Ready', 'False', 'BlocksStale', 'old'), condition('Sealing', 'False', 'BlocksStale', 'no')];
 
   function withoutPeers(): NetworkState {
@@ -133,7 +133,7 @@ describe('a fault is reported once, with its runbook', () => {
     return set(state, 'demo', [condition('Ready', 'False', 'ValidatorsNotReady', 'waiting for bravo-validator')]);
   }
 
-  test('a validator without peers', () => {
+  test('reports a validator without peers once, with its runbook', () => {
     expect(isHealthy(withoutPeers(), now)).toBe(false);
     expect(problems(withoutPeers())).toMatchInlineSnapshot(`
       "  QuorumNode demo-bravo/bravo-validator: NoPeers: No peer is connected. (60s)
@@ -144,11 +144,11 @@ describe('a fault is reported once, with its runbook', () => {
     expect(renderStatus(withoutPeers(), now)).toContain('3 of 4 sealing, 3 needed');
   });
 
-  test('at the Consortium, if the validator is not shown', () => {
+  test("reports a validator's fault at the Consortium if the validator is not shown", () => {
     expect(problems(inNamespace(withoutPeers(), 'demo-alpha'))).toContain('Consortium demo: ValidatorsNotReady');
   });
 
-  test('a Tessera that crashes', () => {
+  test('reports a crashing Tessera once, with the resources that it affects', () => {
     const state = network();
     set(state, 'alpha-tessera', [condition('Ready', 'False', 'ContainerFailing', 'exit\ncode 1')]);
     set(state, 'alpha-member', [condition('TesseraReachable', 'False', 'TesseraNotReady')]);
@@ -164,14 +164,14 @@ describe('a fault is reported once, with its runbook', () => {
     expect(problems(state)).toContain('PeersReachable is False');
   });
 
-  test('a halted chain, whose newest block has an age', () => {
+  test('reports a halted chain once, with the age of the newest block', () => {
     const state = set(network(), 'demo', [condition('ChainProgressing', 'False', 'ChainHalted', 'halted')]);
     for (const { metadata } of state.quorumNodes) set(state, metadata.name, stale);
     expect(problems(state)?.match(/Runbook: .*/g)).toEqual(['Runbook: docs/runbooks/ChainHalted.md']);
     expect(renderStatus(state, now)).toMatch(/Chain: +no .*block 103, 55s/);
   });
 
-  test('a failing control, but not those that Development does not require', () => {
+  test('reports failing controls, except those that Development does not require', () => {
     const state = network();
     const counts = { passing: 30, failing: 2, relaxed: 1, attested: 0, notApplicable: 0 };
     const checklist = { ...counts, failingIds: ['client.tls', 'host.dos'] };
@@ -185,7 +185,7 @@ describe('a fault is reported once, with its runbook', () => {
     `);
   });
 
-  test('a second, unrelated fault of the same node is not hidden', () => {
+  test('reports a second, unrelated fault of the same node', () => {
     const state = set(network(), 'alpha-member', [
       condition('Ready', 'False', 'JwksNotFound', 'The ConfigMap is missing.'),
       condition('PeersConnected', 'False', 'NoPeers', 'None.'),
@@ -193,14 +193,14 @@ describe('a fault is reported once, with its runbook', () => {
     expect(problems(state)?.match(/\w+\.md/g)).toEqual(['JwksNotFound.md', 'NoPeers.md']);
   });
 
-  test('a resource whose Consortium does not exist', () => {
+  test('reports a resource whose Consortium does not exist', () => {
     const state = set(network(), 'alpha-signer', [condition('Ready', 'False', 'ConsortiumNotFound')]);
     state.hsmSigners[0]!.spec.consortiumRef.name = 'dmeo';
     expect(problems(state)).toContain('HsmSigner demo-alpha/alpha-signer: ConsortiumNotFound');
   });
 });
 
-test('a node that does not answer has a recorded height, and no block age', () => {
+test('shows the recorded height and no block age for unreachable nodes', () => {
   const state = network();
   for (const { metadata } of state.quorumNodes)
     set(state, metadata.name, [condition('Sealing', 'Unknown', 'NotObserved')]);
@@ -224,7 +224,7 @@ test('a repeated namespace counts once, and a list with commas is refused', () =
   expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow(/^--namespace .*Repeat/);
 });
 
-test('a missing permission is named, and the rest is shown', () => {
+test('names a missing permission and shows the readable resources', () => {
   const missing = [{ user: 'eve', verb: 'list', resource: 'consortiums', group: 'quorum-operator.io' }];
   const text = renderStatus({ ...network(), consortiums: [], missing }, now);
   expect(text).toContain('demo-alpha/alpha-validator');
@@ -232,7 +232,7 @@ test('a missing permission is named, and the rest is shown', () => {
   expect(text).toContain('--verb=list --resource=consortiums.quorum-operator.io');
 });
 
-test('a network that no operator checks is not healthy, whatever its conditions say', () => {
+test('treats a network with an overdue checklist as unhealthy, regardless of its conditions', () => {
   const state = network();
   const kept = (generatedAt: string) => new Map([['demo', { generatedAt, heartbeatSeconds: 600 }]]);
   const [fresh, old] = [kept('2026-01-01T00:00:20Z'), kept('2025-12-31T21:01:00Z')];
@@ -246,7 +246,7 @@ test('a network that no operator checks is not healthy, whatever its conditions 
   expect(isHealthy(state, now, old)).toBe(true);
 });
 
-test('without a Consortium it says so', () => {
+test('reports that no Consortium exists', () => {
   expect(
     renderStatus({ consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], missing: [] }, now),
   ).toMatch(/^No Consortium .*\n$/);

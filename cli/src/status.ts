@@ -15,10 +15,10 @@ import { age, table } from './table.ts';
 
 type Row = readonly string[];
 
-/** The resources that name one Consortium. */
+/** A Consortium and the resources that refer to it. */
 interface Network {
   readonly name: string;
-  /** Absent if it does not exist or cannot be read. */
+  /** Absent if the Consortium does not exist or cannot be read. */
   readonly consortium: Consortium | undefined;
   readonly state: NetworkState;
   readonly resources: readonly Resource[];
@@ -32,9 +32,9 @@ interface Context {
 }
 
 /**
- * Each network with its organizations, nodes and problems.
- * @param checklists when each report was last written, by the name of its Consortium
- * @param namespaces those that `state` was read from; empty for all
+ * Renders each network with its organizations, nodes and problems.
+ * @param checklists report heartbeats, keyed by Consortium name
+ * @param namespaces the namespaces that `state` was read from; empty for all
  */
 export function renderStatus(
   state: NetworkState,
@@ -50,12 +50,15 @@ export function renderStatus(
   return `${warning}${networks.join('\n') + missing || nothing}`;
 }
 
-/** Everything could be read, and there is no problem. A warning is not a problem. */
+/** Whether all resources could be read and none has a problem. Warnings are not problems. */
 export function isHealthy(state: NetworkState, now: Date, checklists: ReadonlyMap<string, Kept> = new Map()): boolean {
   return state.missing.length === 0 && networksOf(state, checklists).every((one) => allProblems(one, now).length === 0);
 }
 
-/** Consortiums whose checklist has missed its heartbeat. That also reveals an operator that holds its Lease and does no work. */
+/**
+ * Describes each checklist that has missed its heartbeat. This also detects an operator that holds its Lease but does
+ * no work.
+ */
 export function unattended(state: NetworkState, now: Date, checklists: ReadonlyMap<string, Kept>): string[] {
   return networksOf(state, checklists)
     .filter((network) => overdue(network, now).length > 0)
@@ -79,7 +82,10 @@ function allProblems(network: Network, now: Date): Problem[] {
   return [...overdue(network, now), ...problemsOf(network.resources)];
 }
 
-/** Without an operator, conditions keep their last value whatever happens to the network. */
+/**
+ * Reports a missed checklist heartbeat. Without an operator, conditions keep their last value regardless of the
+ * network's state.
+ */
 function overdue({ consortium, checklist }: Network, now: Date): Problem[] {
   if (!consortium || !checklist || consortium.spec.suspend === true || consortium.metadata.deletionTimestamp) return [];
   if (staleness(checklist, now) === undefined) return [];
@@ -129,7 +135,8 @@ function checklistRow({ status }: Consortium, kept: Kept | undefined, now: Date)
   if (status?.checklist === undefined) return [];
   const { failing, relaxed = 0, ...rest } = status.checklist;
   const counts = renderCounts({ ...rest, relaxed, faults: failing - relaxed });
-  // A current report is rewritten only when a result changes, so its age says nothing about the age of the checks.
+  // Show the age only if stale. A current report is rewritten when a result changes, so its age is not the age of the
+  // checks.
   const isStale = kept !== undefined && staleness(kept, now) !== undefined;
   return [['Checklist:', isStale ? `stale; ${age(new Date(kept.generatedAt), now)} ago, ${counts}` : counts]];
 }

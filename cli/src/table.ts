@@ -1,4 +1,4 @@
-/** Rows of equal length under a head, columns as wide as what is in them; two blanks between. */
+/** Aligns rows of equal length in columns, two spaces apart. The first row is the header. */
 export function table(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const line = (row: readonly string[]) =>
@@ -9,7 +9,7 @@ export function table(rows: readonly (readonly string[])[]): string {
   return `${rows.map(line).join('\n')}\n`;
 }
 
-/** Whole seconds below two minutes, then minutes, hours, days. */
+/** Formats an age in seconds below two minutes, then in minutes, hours or days. */
 export function age(since: Date, now: Date): string {
   const seconds = Math.max(0, Math.round((now.getTime() - since.getTime()) / 1000));
   if (seconds < 120) return `${seconds}s`;
@@ -18,18 +18,18 @@ export function age(since: Date, now: Date): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** `1 control`, `2 controls`. */
+/** Formats a count with its noun: `1 control`, `2 controls`. */
 export function count(number: number, one: string, many = `${one}s`): string {
   return `${number} ${number === 1 ? one : many}`;
 }
 
-/** `a, b, c and 2 more`. */
+/** Joins at most `most` items: `a, b, c and 2 more`. */
 export function listed(items: readonly string[], most = 6): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;
 }
 
-/** Text from the cluster as one line without control characters, shortened to `most` characters. */
+/** Collapses text from the cluster to one line without control characters, at most `most` characters long. */
 export function oneLine(text: string, most = Number.POSITIVE_INFINITY): string {
   const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
   return line.length > most ? `${line.slice(0, most - 1)}…` : line;

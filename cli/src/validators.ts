@@ -8,21 +8,23 @@ import { type NetworkState, readNetwork, selected } from './read.ts';
 import { tellRight } from './rights.ts';
 import { count, oneLine, table } from './table.ts';
 
-/** A validator: declared, in the set, or both. `undefined`: it is not known here, as of nodes elsewhere. */
+/**
+ * A validator that is declared, in the set, or both. Fields are undefined if unknown, as for nodes in other clusters.
+ */
 export interface ValidatorRow {
   readonly consortium: string;
   readonly organization: string;
-  /** `namespace/name`, where hosted here. */
+  /** `namespace/name` of a node in this cluster. */
   readonly node?: string | undefined;
   readonly address?: string | undefined;
   readonly declared: boolean;
   readonly inSet?: boolean | undefined;
   readonly sealing?: boolean | undefined;
-  /** What stands in the way. */
+  /** Reason and message of the first condition that is not True. */
   readonly why?: string | undefined;
 }
 
-/** The validators of one network: the declared ones in their order, then nodes that are in the set without being declared. */
+/** Lists a network's declared validators in order, then the nodes that are in the set without being declared. */
 export function validatorRows(
   consortium: Consortium,
   nodes: readonly QuorumNode[],
@@ -74,7 +76,7 @@ function observed({ metadata, status }: QuorumNode): Pick<ValidatorRow, 'node' |
   };
 }
 
-/** One table per network, and how many validators must seal. */
+/** Renders one table per network, with the number of validators that must seal. */
 export function renderValidators(
   state: Pick<NetworkState, 'consortiums' | 'quorumNodes' | 'missing'>,
   namespaces: readonly string[] = [],
@@ -133,7 +135,8 @@ Permissions: list on consortiums and quorumnodes.`,
           .map((row) => ({ ...row, stale: freshness.stale }));
         process.stderr.write(renderFreshness(freshness));
         process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
-        // a list has no place for it, and an empty one would say that there are none
+        // The JSON array cannot carry this warning, and an empty array alone would suggest that there are no
+        // validators.
         for (const right of missing) console.error(`Incomplete output: ${tellRight(right)}`);
       } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, missing }, namespaces));
       return 0;

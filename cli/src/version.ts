@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 declare const QUORUM_VERSION: string | undefined;
 
-/** Of the package; the single file has it built in. */
+/** Returns the package version. The bundle has it built in. */
 export function version(): string {
   if (typeof QUORUM_VERSION !== 'undefined') return QUORUM_VERSION;
   return (JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }).version;

@@ -13,7 +13,7 @@ const IDLE_MS = 30_000;
 /** Keeps a burst within one user's share of the gateway, and limits the port-forwards that the API server carries. */
 export const MAX_REQUESTS = 64;
 
-/** A keep-alive agent whose connections come from `connect`, whatever host a request names. */
+/** A keep-alive agent that opens connections with `connect`, regardless of the request's host. */
 export class GatewayAgent extends Agent {
   readonly #connect: () => Promise<TLSSocket>;
   readonly #waiting: (() => void)[] = [];
@@ -30,7 +30,7 @@ export class GatewayAgent extends Agent {
       this.#active += 1;
       request.once('close', () => {
         this.#active -= 1;
-        // By then the finished request's connection is free.
+        // Defer until the finished request's connection is back in the pool.
         setImmediate(() => this.#startWaiting());
       });
       (Agent.prototype as GatewayAgent).addRequest.call(this, request, options);
@@ -53,7 +53,7 @@ export class GatewayAgent extends Agent {
 
 /**
  * @param name the DNS name or address that the certificate must have
- * @returns once the certificate is verified; on failure the stream is destroyed
+ * @returns the socket after the certificate is verified; on failure the stream is destroyed
  */
 export async function handshake(stream: Duplex, ca: string, name: string, timeoutMs = CONNECT_MS): Promise<TLSSocket> {
   const socket = connectTls({ socket: stream, ca, host: name, ...(isIP(name) ? {} : { servername: name }) });
@@ -72,7 +72,7 @@ export async function handshake(stream: Duplex, ca: string, name: string, timeou
   }
 }
 
-/** An error with a code as sockets have them, by which callers decide whether to retry. */
+/** Creates an error with a socket-style `code`, which callers use to decide on retries. */
 export function failure(message: string, code: string | undefined, cause?: unknown): NodeJS.ErrnoException {
   return Object.assign(new Error(message, { cause }), { code });
 }
@@ -90,7 +90,7 @@ export interface Address {
 
 export const serviceUrl = (host: string): string => `https://${host}:${ports.door}`;
 
-/** @throws Error that says what to do, with the code of its cause */
+/** @throws Error with a remedy and the `code` of its cause */
 export async function connectDirectly(
   { url, serverName }: Address,
   ca: string,

@@ -40,7 +40,7 @@ test.each<Case<string[]>>([
     ['y > signer.org.svc', 'z > b.org.svc', 'x > a.org.svc'],
   ],
   [
-    'not a Service that may lead to a node without the entry',
+    "a node's Service if the signer's may lead to a node that does not admit the relay",
     [signer, validator('x'), down(member('y'))],
     {},
     ['x > a.org.svc'],
@@ -81,9 +81,19 @@ test.each<Case<RegExp>>([
   ],
   ['no ready gateway', [signer, down(member('x'))], {}, /HsmSigner org\/signer .*ready/],
   ['no ready node', [down(member('x'))], { needs: 'node' }, /QuorumNode .*namespace org .*ready/],
-  ['no entry', [signer, member()], {}, /spec\.rpc\.clients .*QuorumNode org\/b .*empty/],
-  ["only the organization's namespace", [signer, member('org')], {}, /spec\.rpc\.clients .*port-forward/],
-  ['another namespace', [signer, member('x')], { relayNamespace: 'y' }, /spec\.rpc\.clients .*namespace y \(.* x\)/],
-])('explains %s', (_, resources, wanted, message) => {
+  ['an empty spec.rpc.clients', [signer, member()], {}, /spec\.rpc\.clients .*QuorumNode org\/b .*empty/],
+  [
+    "clients that list only the organization's namespace",
+    [signer, member('org')],
+    {},
+    /spec\.rpc\.clients .*port-forward/,
+  ],
+  [
+    'a relay namespace that is not listed',
+    [signer, member('x')],
+    { relayNamespace: 'y' },
+    /spec\.rpc\.clients .*namespace y \(.* x\)/,
+  ],
+])('explains the failure for %s', (_, resources, wanted, message) => {
   expect(() => routes(resources, wanted)).toThrow(message);
 });

@@ -1,10 +1,10 @@
-/** Decides which gateway to use, and from where its NetworkPolicy admits a relay. No I/O. */
+/** Chooses a gateway, and a relay namespace that its NetworkPolicy admits. No I/O. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
-/** What is in an organization's namespace. */
+/** The resources in an organization's namespace. */
 export interface Organization {
   readonly namespace: string;
   readonly signers: readonly HsmSigner[];
@@ -16,7 +16,7 @@ export interface Organization {
 export interface Wanted {
   readonly signer?: string | undefined;
   readonly node?: string | undefined;
-  /** What to choose when neither is named. `any` prefers a signer. */
+  /** Kind of target to choose if neither is named. `any` prefers a signer. */
   readonly needs: 'signer' | 'node' | 'any';
   readonly relayNamespace?: string | undefined;
 }
@@ -37,7 +37,7 @@ interface Gateway {
   readonly kind: Target['kind'];
 }
 
-/** A place for a relay that the gateway admits. */
+/** A namespace and labels with which the gateway admits a relay pod. */
 export interface Entrance {
   /** The Service to connect to, which is also the name in the certificate. */
   readonly host: string;
@@ -59,7 +59,10 @@ const isReady = ({ pod }: Gateway): boolean =>
     ({ type, status }) => type === 'Ready' && status === 'True',
   );
 
-/** Ready ones first; then members, which spares validators; then those with Tessera, which have the private state. */
+/**
+ * Ranks gateways: ready ones first, then members to spare validators, then nodes with Tessera, which have the private
+ * state.
+ */
 function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
   const gateways = pods.flatMap((pod): Gateway[] => {
     const kind = labelOf(pod, labels.component) === 'node' ? 'QuorumNode' : 'HsmSigner';
@@ -85,7 +88,7 @@ export function chooseTarget(organization: Organization, wanted: Wanted): Target
       ? labelOf(gateway.pod, labels.signer) === name
       : gateway.kind === kind && nameOf(gateway.owner) === name,
   );
-  // A node's Service also leads to a pod that is not ready: its gateway then asks the organization's other nodes.
+  // A node's Service also routes to an unready pod, whose gateway then forwards to the organization's other nodes.
   if (kind === 'QuorumNode' ? gateways.length === 0 : !gateways.some(isReady))
     throw new Error(`${kind} ${namespace}/${name} has no ready gateway; see kubectl quorum status -n ${namespace}`);
   return { kind, name, namespace, gateways };
@@ -103,7 +106,7 @@ function identify(organization: Organization, wanted: Wanted, all: readonly Gate
     const node = organization.nodes.find((one) => nameOf(one) === name);
     if (node && wanted.node && wanted.signer && node.spec.signerRef?.name !== wanted.signer)
       throw new Error(`QuorumNode ${namespace}/${name} does not name HsmSigner ${wanted.signer} in spec.signerRef`);
-    // Both kinds have a Service of their name, so either flag takes either kind.
+    // Both kinds have a Service named after the resource, so either flag accepts either kind.
     if (node || signers.includes(name)) return { kind: node ? 'QuorumNode' : 'HsmSigner', name };
     const [kind, known] = wanted.node === undefined ? ['HsmSigner', signers] : ['QuorumNode', nodes];
     throw new Error(
@@ -128,7 +131,9 @@ type Client = Pick<Entrance, 'namespace' | 'labels'>;
 const clientsOf = ({ owner }: Gateway): Client[] =>
   owner.spec.rpc.clients.map(({ namespace, podSelector }) => ({ namespace, labels: podSelector?.matchLabels ?? {} }));
 
-/** The admission policies refuse port-forward in the organization's own namespace, so that is used only on request. */
+/**
+ * The organization's own namespace is used only on request, because the admission policies refuse port-forward there.
+ */
 const usableClients = (gateway: Gateway, only: string | undefined): Client[] =>
   clientsOf(gateway).filter(({ namespace }) =>
     only === undefined ? namespace !== gateway.pod.metadata.namespace : namespace === only,
@@ -142,8 +147,9 @@ const admits = (gateway: Gateway, pod: Client): boolean =>
   );
 
 /**
- * The best first. A signer's Service balances over its gateways, so it is used only from where all of them admit the relay.
- * @param only the namespace that the user asked for
+ * Lists relay placements, best first. A signer's Service balances over its gateways, so it is used only if all of them
+ * admit the relay.
+ * @param only the namespace that the user requested
  * @throws Error that names the missing entry of `spec.rpc.clients`
  */
 export function entrancesOf(target: Target, only: string | undefined): Entrance[] {

@@ -1,17 +1,20 @@
-/** Runs clean-ups before the process ends by a signal. */
+/** Runs cleanups before a signal terminates the process. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 interface Cleanup {
   run(): Promise<void>;
-  /** True once the command can run it by itself. */
+  /** Whether the command has taken over responsibility for this cleanup. */
   handedOver(): boolean;
 }
 
 const pending = new Set<Cleanup>();
 
-/** A command with its own listener for the signal decides when to exit, and may still need its route. @returns cancels it */
+/**
+ * Registers a cleanup. A command with its own signal listener decides when to exit, and may still need its route.
+ * @returns a function that unregisters the cleanup
+ */
 export function cleanUpOnSignal(cleanup: Cleanup): () => void {
-  // First in line, so that it still sees listeners that were added with `once`.
+  // Prepend, so that listeners added with `once` are still registered when onSignal counts them.
   if (pending.size === 0) for (const signal of SIGNALS) process.prependListener(signal, onSignal);
   pending.add(cleanup);
   return () => {
@@ -20,7 +23,7 @@ export function cleanUpOnSignal(cleanup: Cleanup): () => void {
   };
 }
 
-/** For a caller that is about to call `process.exit`. */
+/** Runs all pending cleanups. Call it before `process.exit`. */
 export async function cleanUp(): Promise<void> {
   await Promise.allSettled([...pending].map((cleanup) => cleanup.run()));
 }
@@ -34,7 +37,7 @@ function onSignal(signal: NodeJS.Signals): void {
     for (const cleanup of pending) if (!cleanup.handedOver()) void cleanup.run();
     return;
   }
-  // A second signal ends the process at once.
+  // A second signal terminates the process immediately.
   stopListening();
   void cleanUp().then(() => process.kill(process.pid, signal));
 }

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../command-line.ts';
 import { clusterOptions } from '../options.ts';
 
-/** How to reach a gateway. Commands add `--signer`, `--node` or both. */
+/** Options for reaching a gateway. Commands add `--signer`, `--node` or both. */
 export const routeOptions = {
   '-n, --namespace <NS>': 'Namespace of the organization',
   '--relay-namespace <NS>': 'Namespace for the relay pod. Default: the first usable entry of spec.rpc.clients',

@@ -29,7 +29,7 @@ export const RUN_RELAY: Permissions = {
   rules: { 'jobs.batch': ['create', 'patch', 'delete'], pods: ['list'], 'pods/portforward': ['get', 'create'] },
 };
 
-/** @throws Error that lists what the user lacks in the namespace, and the commands that grant it */
+/** @throws Error that lists the missing permissions and the commands that grant them */
 export async function requirePermissions(
   client: KubeClient,
   namespace: string,
@@ -43,7 +43,7 @@ export async function requirePermissions(
   const user = await whoAmI(client);
   const quoted = /^[\w.:@/#-]+$/.test(user) ? user : `'${user.replaceAll("'", "'\\''")}'`;
   const paragraphs = failed.map(({ role, purpose, rules, missing: list }) => {
-    // `kubectl create role` gives all its verbs on all its resources, so each set of verbs gets a Role of its own.
+    // `kubectl create role` grants all its verbs on all its resources, so each set of verbs needs its own Role.
     const sets = new Map<string, string[]>();
     for (const [resource, verbs] of Object.entries(rules)) {
       if (list.some((one) => one.resource === resource))

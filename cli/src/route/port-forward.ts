@@ -1,7 +1,8 @@
 /**
- * One TCP connection to a pod, by the kubelet's WebSocket protocol: each message starts with its channel (0 data, 1 errors), and
- * each channel starts with the two bytes of the port. PortForward of @kubernetes/client-node has no backpressure, does not pass
- * a closed connection on, and drops the API server's reason for a refusal.
+ * Opens one TCP connection to a pod with the kubelet's WebSocket protocol. Each message starts with its channel (0 for
+ * data, 1 for errors), and each channel starts with the two bytes of the port.
+ * PortForward of @kubernetes/client-node is not used: it has no backpressure, does not propagate a closed connection,
+ * and drops the API server's reason for a refusal.
  */
 import { Duplex } from 'node:stream';
 import type { AccessSource, ApiServerAccess } from '@quorum-operator/common/kube/credentials.ts';
@@ -12,7 +13,7 @@ import WebSocket from 'ws';
 import { failure } from './agent.ts';
 
 const DATA = 0;
-/** Keeps load balancers from closing an idle forward, and finds one that is dead. */
+/** Pings keep load balancers from closing an idle port-forward, and detect a dead connection. */
 const PING_MS = 20_000;
 
 /** @throws KubeApiError, KubeConnectionError */
@@ -88,6 +89,6 @@ function streamOf(socket: WebSocket): Duplex {
     heard = true;
   });
   socket.on('close', () => stream.push(null));
-  // An error can arrive before the caller has its listener; it then finds the stream destroyed.
+  // An error can arrive before the caller adds a listener. The caller then sees a destroyed stream.
   return stream.on('error', () => {});
 }

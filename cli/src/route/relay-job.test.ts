@@ -17,7 +17,7 @@ const gateway = {
 const templateOf = (labels: Record<string, string>, image?: string) =>
   relayJob('r', { host: 'a.org.svc', namespace: 'x', labels, gatewayPod: gateway }, image).spec.template;
 
-test("the relay has the gateway's image and scheduling, and nothing of its identity", () => {
+test("the relay inherits the gateway's image and scheduling, but not its identity", () => {
   const { metadata, spec } = templateOf({});
   expect(spec).toMatchObject({ ...scheduling, automountServiceAccountToken: false });
   expect(spec.containers).toMatchObject([{ image: 'registry.example/sidecar:1' }]);
@@ -29,7 +29,7 @@ test("the relay has the gateway's image and scheduling, and nothing of its ident
   expect(templateOf({}, 'node:24').spec.containers[0].image).toBe('node:24');
 });
 
-test("a podSelector's labels win, and keep the relay out of the application's Services", () => {
+test('podSelector labels take precedence, and a readiness gate keeps the relay out of Services', () => {
   const labels = { 'app.kubernetes.io/name': 'payments', team: 'payments' };
   expect(templateOf(labels)).toMatchObject({ metadata: { labels }, spec: { readinessGates: [expect.anything()] } });
 });

@@ -1,23 +1,25 @@
-/** The Job that runs a relay, and what its pod's status means. No I/O. */
+/** Builds the relay Job and interprets its pod's status. No I/O. */
 import { RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
 import type { Entrance } from './choose.ts';
 
-/** The Job's deadline is kept this far ahead while the command runs. Kubernetes removes the relay of a killed command by it. */
+/**
+ * The command keeps the Job's deadline this far ahead, so that Kubernetes removes the relay if the command is killed.
+ */
 export const LEASE_SECONDS = 90;
 
-/** On loopback, so only a port-forward reaches it. */
+/** The relay listens on loopback, so only a port-forward reaches it. */
 export const RELAY_PORT = 8443;
 
 /**
- * Arguments: the gateway's host and port, and the port to listen on. Each connection starts with one line from the relay, `OK` or
- * the code of its failure to connect; then bytes pass unchanged. It is passed as text because it must run in the sidecar image of
- * any release.
+ * Source of the relay, passed as text because it must run in the sidecar image of any release. Arguments: the gateway's
+ * host and port, and the listen port. The relay starts each connection with one line, `OK` or a connect error code, and
+ * then passes bytes unchanged.
  *
- * On SIGTERM it lets the gateway close each connection. The TLS alert reaches the command at once, while containerd ends the
- * port-forward only later, and a request on an idle connection would be lost in between.
+ * On SIGTERM, the relay lets the gateway close each connection, so that the TLS alert reaches the command immediately.
+ * containerd closes the port-forward only later, and a request on an idle connection would be lost in between.
  */
 export const RELAY_PROGRAM = `
 const net = require('node:net');
@@ -45,12 +47,12 @@ server.listen(Number(listen), '127.0.0.1', () => console.log(server.address().po
 
 const RESERVED = new RegExp(reservedPattern(RESERVED_LABELS));
 
-/** @param image default: the gateway's */
+/** @param image defaults to the gateway's image */
 export function relayJob(name: string, entrance: Entrance, image?: string): KubeObject {
   const { spec: gateway, metadata } = entrance.gatewayPod;
   const containers = [...gateway.containers, ...(gateway.initContainers ?? [])] as { name: string; image: string }[];
   const own = { [labels.name]: 'quorum-relay', [labels.managedBy]: 'kubectl-quorum' };
-  // Such as those that a policy engine requires of every pod.
+  // Inherit user-defined labels, such as those that a policy engine requires on every pod.
   const configured = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !RESERVED.test(key)));
   const container = {
     name: 'relay',
@@ -67,7 +69,7 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Kube
     terminationGracePeriodSeconds: 1,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    // The sidecar image names its user. Without a uid here, OpenShift can assign one of the namespace.
+    // The sidecar image sets its own user. Omitting the uid lets OpenShift assign one from the namespace's range.
     securityContext: {
       runAsNonRoot: true,
       seccompProfile: { type: 'RuntimeDefault' },

@@ -20,13 +20,13 @@ export interface RelaySettings {
   readonly timing?: Partial<typeof TIMING> | undefined;
 }
 
-/** In ms. */
+/** Timeouts and intervals, in milliseconds. */
 const TIMING = {
-  /** For the pod to run, which may include pulling its image. */
+  /** Timeout for the pod to start, including an image pull. */
   start: 120_000,
-  /** For a running relay to reach the gateway. A network plugin needs a moment to admit a new pod. */
+  /** Timeout for a running relay to reach the gateway. The network plugin needs a moment to admit a new pod. */
   connect: 20_000,
-  /** For the Job controller to create the pod after a refusal, such as by a quota that another relay still uses. */
+  /** Time for the Job controller to retry a refused pod, for example while another relay still uses the quota. */
   refused: 10_000,
   renew: 20_000,
   poll: 250,
@@ -49,7 +49,10 @@ export class Relay {
     this.#namespace = settings.entrance.namespace;
   }
 
-  /** A byte stream to the gateway. Starts or replaces the relay if needed; nothing has been sent, so retries are safe. */
+  /**
+   * Opens a byte stream to the gateway, starting or replacing the relay if needed. Retries are safe because nothing has
+   * been sent.
+   */
   async connect(): Promise<Duplex> {
     let giveUpAt: number | undefined;
     for (let replaced = false; ; ) {
@@ -72,7 +75,7 @@ export class Relay {
     }
   }
 
-  /** Never throws. */
+  /** Closes all streams and deletes the Job. Never throws. */
   async close(): Promise<void> {
     this.#closed.abort(failure('the route to the gateway is closed', 'ECANCELED'));
     for (const stream of this.#streams) stream.destroy();
@@ -101,7 +104,10 @@ export class Relay {
     return this.#waitForPod(job);
   }
 
-  /** A failure is left to the next renewal, or to the next connection if the Job is gone. */
+  /**
+   * Extends the Job's deadline. After a failure the next renewal retries, and the next connection replaces a missing
+   * Job.
+   */
   #renew({ metadata: { name, creationTimestamp } }: KubeObject): void {
     const { client } = this.#settings;
     const age = Math.max(0, Math.ceil((client.clock.now().getTime() - Date.parse(creationTimestamp!)) / 1000));
@@ -127,7 +133,7 @@ export class Relay {
     }
   }
 
-  /** Why a quota or policy refuses the Job's pod, if the user may read events. */
+  /** Returns the reason why a quota or policy refused the Job's pod, if the user may read events. */
   async #refusal(uid: string): Promise<string | undefined> {
     const query = { namespace: this.#namespace, fieldSelector: `involvedObject.uid=${uid},reason=FailedCreate` };
     const events = await this.#settings.client.list(CORE_EVENTS, query).catch(() => undefined);
@@ -139,7 +145,7 @@ export class Relay {
     return (await this.#settings.client.list(PODS, options)).items;
   }
 
-  /** True also while the API server does not answer. */
+  /** Also true if the API server is unreachable. */
   async #isRunning(name: string): Promise<boolean> {
     try {
       const [pod] = await this.#pods({ fieldSelector: `metadata.name=${name}` });
@@ -169,14 +175,14 @@ export class Relay {
     this.#closed.signal.throwIfAborted();
   }
 
-  /** Also waits for earlier removals. */
+  /** Deletes the current Job and waits for earlier deletions. */
   #remove(): Promise<unknown> {
     const job = this.#job;
     this.#job = undefined;
     clearInterval(job?.renewal);
     const { client, report } = this.#settings;
     const remove = async ({ name, created }: NonNullable<typeof job>): Promise<void> => {
-      // A request that got no answer may have created the Job; one that was refused has not.
+      // A create request without a response may have succeeded. A refused request has not.
       if ((await created.catch((error: unknown) => error)) instanceof KubeApiError) return;
       await client.delete(JOBS, { namespace: this.#namespace, name }, { timeoutMs: 5_000 }).catch((error: Error) => {
         report(
@@ -189,7 +195,7 @@ export class Relay {
   }
 }
 
-/** The gateway sends nothing before the client's TLS hello, so no byte follows the line. */
+/** Reads the relay's status line. No bytes follow it, because the gateway sends nothing before the TLS ClientHello. */
 function statusLine(stream: Duplex): Promise<string> {
   return new Promise((resolve, reject) => {
     let line = '';

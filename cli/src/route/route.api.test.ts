@@ -1,4 +1,7 @@
-/** A real API server with RBAC and Pod Security. The kubelet and the gateway are stand-ins; e2e/scenarios/network has real ones. */
+/**
+ * Uses a real API server with RBAC and Pod Security. The kubelet and the gateway are stand-ins; e2e/scenarios/network
+ * uses real ones.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -114,7 +117,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('a namespace is enough to reach the signer; the deadline is renewed, and closing deletes the Job', async () => {
+test("reaches the signer from a namespace alone, renews the Job's deadline, and deletes the Job on close", async () => {
   const route = await open({}, { timing: { renew: 200 } });
   expect(route).toMatchObject({ url: `https://signer.${namespace}.svc:8443`, signer: 'signer' });
   const large = 'x'.repeat(2 ** 21);
@@ -146,7 +149,7 @@ test('a route survives a broken forward, a new CA and a deleted relay', async ()
   expect(held).toHaveLength(1);
 });
 
-test('a failed route says why and leaves no Job', async () => {
+test('a failed route reports the cause and leaves no Job', async () => {
   await renewCa('other.svc');
   await expect(open()).rejects.toThrow(/TLS to signer\..* failed: .*other\.svc.*ConfigMap organization-ca/);
   await renewCa();
@@ -159,7 +162,7 @@ test('a failed route says why and leaves no Job', async () => {
   expect(await jobs()).toEqual([]);
 });
 
-test('the commands in the error messages grant exactly enough', async () => {
+test('the commands in the error messages grant all the access that a route needs', async () => {
   const { status } = await client.send<{ status: { token: string } }>({
     method: 'POST',
     path: `/api/v1/namespaces/${clients}/serviceaccounts/default/token`,
@@ -195,7 +198,9 @@ test('the commands in the error messages grant exactly enough', async () => {
   expect(await echo(await open(user))).toBe('hello');
 });
 
-/** Stands in for the cluster's DNS: connections to a Service go to this port on loopback. @returns the Services that were asked for */
+/**
+ * Stand-in for cluster DNS: redirects connections for Services to a loopback port. @returns the requested Service names
+ */
 function redirectServices(port: number): string[] {
   const asked: string[] = [];
   const { connect } = Socket.prototype;
@@ -247,7 +252,7 @@ test('--url and --ca-file need no cluster, and a burst shares a limited number o
 test.each([
   ['SIGINT', 'while the relay starts', { waiting: { reason: 'ContainerCreating' } }],
   ['SIGTERM', 'during a request', { running: {} }],
-] as const)('%s %s deletes the Job, and ends the command', async (signal, _, state) => {
+] as const)('%s %s deletes the Job and terminates the command', async (signal, _, state) => {
   node.state = state;
   const options = ['-n', namespace, '--token-file', join(folder, 'token'), '--kubeconfig', kubeconfig];
   const child = execFile(process.execPath, [program, 'signer', 'users', ...options]);

@@ -1,4 +1,4 @@
-/** How every command reaches a gateway. docs/route.md describes it for users. */
+/** Opens the route by which every command reaches a gateway. See docs/route.md. */
 import { readFile } from 'node:fs/promises';
 import type { Agent } from 'node:https';
 import type { TLSSocket } from 'node:tls';
@@ -36,29 +36,29 @@ export interface Route {
   /** The HsmSigner or QuorumNode that was named or chosen. */
   readonly signer?: string | undefined;
   readonly node?: string | undefined;
-  /** Ends all connections and removes what the route created. It never throws, and may be called again. */
+  /** Closes all connections and deletes the relay. Idempotent; never throws. */
   close(): Promise<void>;
 }
 
 export interface RouteSettings {
-  /** What to choose when the options name no gateway. `any` prefers a signer. Default: `signer`. */
+  /** Kind of target to choose if the options name no gateway. `any` prefers a signer. Default: `signer`. */
   readonly needs?: Wanted['needs'];
   /** Receives warnings, one line each. Default: standard error. */
   readonly report?: (line: string) => void;
   readonly timing?: RelaySettings['timing'];
 }
 
-/** A gateway, and how to open one connection to it. */
+/** A gateway's URL and the function that connects to it. */
 interface Path {
   readonly url: string;
   connect(ca: string): Promise<TLSSocket>;
 }
 
-/** How long a direct connection may take while a relay is the alternative. */
+/** Timeout for a direct connection when a relay is available as a fallback. */
 const PROBE_MS = 5_000;
 
 /**
- * Without `--url`, it returns once a TLS handshake has succeeded.
+ * Opens a route. Without `--url`, it returns only after a TLS handshake has succeeded.
  * @throws Error that names the missing option, permission or `rpc.clients` entry
  */
 export async function openRoute(values: RouteValues, settings: RouteSettings = {}): Promise<Route> {
@@ -125,7 +125,7 @@ class OpenRoute {
     return this.#closing;
   }
 
-  /** A route can outlive its CA, so a certificate that fails is tried once more with the CA as it is now. */
+  /** A route can outlive its CA, so a certificate error is retried once with a freshly read CA. */
   async #connect(path: Path): Promise<TLSSocket> {
     if (this.#closing) throw failure('the route to the gateway is closed', 'ECANCELED');
     const used = this.#ca;
@@ -139,8 +139,8 @@ class OpenRoute {
   }
 
   /**
-   * A pod may be admitted itself, and then needs no permissions, so it tries that first. Elsewhere a direct connection is the last
-   * resort, for a host that is tunnelled into the cluster.
+   * In a pod, tries a direct connection first, which needs no permissions if the gateway admits the pod. Elsewhere a
+   * direct connection is the last resort, for a host with a tunnel into the cluster.
    */
   async #findPath(): Promise<Path> {
     const { node, signer, namespace, 'relay-namespace': relayNamespace, 'tls-server-name': serverName } = this.#values;

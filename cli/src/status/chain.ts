@@ -1,16 +1,16 @@
 /**
- * The chain as the stored status shows it. While blocks arrive, the operator rewrites `status.lastBlock` only once a minute, so its
- * time is the age of that record. It is the age of the node's newest block only while the node reports `BlocksStale`.
+ * Renders the chain's state from stored status. While blocks arrive, the operator rewrites `status.lastBlock` only once
+ * a minute. Its time gives the age of the node's newest block only while the node reports `BlocksStale`.
  */
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { age } from '../table.ts';
 import { conditionOf } from './conditions.ts';
 
-/** `unknown`: the node does not answer, or nobody checks it. */
+/** `unknown` means that the node is unreachable or is not being checked. */
 type Head = 'current' | 'stale' | 'unknown';
 
-/** @param isUpdated an operator keeps the status up to date */
+/** @param isUpdated whether an operator keeps the status up to date */
 function headOf(node: QuorumNode, isUpdated: boolean): Head {
   const sealing = conditionOf(node, 'Sealing');
   if (!isUpdated || node.spec.suspend === true || sealing === undefined || sealing.status === 'Unknown')
@@ -18,14 +18,17 @@ function headOf(node: QuorumNode, isUpdated: boolean): Head {
   return sealing.reason === 'BlocksStale' ? 'stale' : 'current';
 }
 
-/** `Sealing` is True on any node that receives blocks. Undefined if the node does not answer. */
+/**
+ * Whether a validator is sealing, or undefined if it is unreachable. The `Sealing` condition alone is True on any node
+ * that receives blocks.
+ */
 export function isSealing(node: QuorumNode): boolean | undefined {
   const status = conditionOf(node, 'Sealing')?.status;
   if (status === undefined || status === 'Unknown') return undefined;
   return status === 'True' && node.status?.validator !== false;
 }
 
-/** The columns BLOCK and HEAD. */
+/** Returns the cells of the BLOCK and HEAD columns. */
 export function blockCells(node: QuorumNode, now: Date, isUpdated: boolean): [string, string] {
   const block = node.status?.lastBlock;
   if (block === undefined) return ['-', '-'];

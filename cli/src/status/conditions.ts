@@ -1,4 +1,4 @@
-/** What the conditions of one resource mean for the person who reads them. */
+/** Classifies a resource's conditions as faults or warnings. */
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -19,7 +19,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
 /** False is normal for the first three. `Secure` is also False for what Development does not require, so its counts are read instead. */
 const FALSE_IS_NO_FAULT: ReadonlySet<string> = new Set(['Reconciling', 'Stalled', 'BreakGlass', 'Secure']);
 
-/** By reason: the reasons that follow from it on the same resource. */
+/** Maps a reason to the reasons that it causes on the same resource. */
 const SYMPTOMS: Readonly<Record<string, readonly string[]>> = {
   NoPeers: ['BlocksStale'],
   BlocksRejected: ['NoPeers', 'BlocksStale'],
@@ -42,7 +42,7 @@ export function warningsOf({ status }: Resource): Condition[] {
   return (status?.conditions ?? []).filter(({ reason }) => WARNINGS.has(reason));
 }
 
-/** `Ready` unless it is True, then each False condition that no earlier one explains. */
+/** Lists `Ready` unless it is True, then each False condition that no earlier fault explains. */
 export function faultsOf(resource: Resource): Condition[] {
   const conditions = resource.status?.conditions ?? [];
   const faults = [
@@ -52,13 +52,15 @@ export function faultsOf(resource: Resource): Condition[] {
   return faults.filter((fault, index) => !faults.slice(0, index).some((earlier) => explains(earlier, fault, resource)));
 }
 
-/** A member or a standby validator is not in the validator set. A declared validator that is not in it says so in `Ready`. */
+/**
+ * NotInSet is normal for members and standby validators. A declared validator outside the set reports that in `Ready`.
+ */
 function isFault({ type, status, reason }: Condition): boolean {
   return status === 'False' && !FALSE_IS_NO_FAULT.has(type) && !WARNINGS.has(reason) && reason !== 'NotInSet';
 }
 
 function explains(earlier: Condition, { reason, message }: Condition, { kind }: Resource): boolean {
   if (SYMPTOMS[earlier.reason]?.includes(reason) || (message !== '' && earlier.message.includes(message))) return true;
-  // On a Consortium one reason can be about different things, such as a lost CA and a lost genesis.
+  // On a Consortium, one reason can describe separate faults, such as a lost CA and a lost genesis.
   return reason === earlier.reason && kind !== 'Consortium';
 }

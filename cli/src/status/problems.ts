@@ -1,4 +1,4 @@
-/** The problems of a network. A fault is reported once, at the resource that has it, with the resources that it affects. */
+/** Finds a network's problems. Each fault is reported once, at its source, with the resources that it affects. */
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -8,10 +8,10 @@ import { age, count, listed, oneLine } from '../table.ts';
 import { conditionOf, faultsOf, isReady, qualifiedName, type Resource, warningsOf } from './conditions.ts';
 
 export interface Problem {
-  /** Several, if they report the same. */
+  /** All resources that report this reason and message. */
   readonly resources: readonly Resource[];
   readonly text: string;
-  /** Names the runbook. */
+  /** Condition reason, which is also the name of the runbook. */
   readonly reason?: string | undefined;
   /** RFC 3339. */
   readonly since?: string | undefined;
@@ -47,7 +47,7 @@ export function problemsOf(resources: readonly Resource[]): Problem[] {
 
 export function warningsAbout(resources: readonly Resource[]): Problem[] {
   const found = resources.flatMap((resource) => warningsOf(resource).map((condition) => ({ resource, condition })));
-  // lastTransitionTime is about the condition's status, which a warning does not change.
+  // Omit the age: lastTransitionTime tracks the condition's status, which a warning does not change.
   return alike(found).map((group) => ({ ...problemOf(group, []), since: undefined }));
 }
 
@@ -76,7 +76,10 @@ function problemOf(group: readonly Fault[], affected: readonly Resource[]): Prob
   };
 }
 
-/** The faults that this one only repeats. Empty unless all of them are shown. No rule leads back to the fault that it starts from. */
+/**
+ * Finds the faults that cause this fault. Empty unless all of its causes are among the shown resources. The rules must
+ * not form a cycle.
+ */
 function causesOf({ resource, condition }: Fault, faults: readonly Fault[], resources: readonly Resource[]): Fault[] {
   const notReady = (kind: string, matches: (other: Resource) => boolean) =>
     faults.filter((one) => one.condition.type === 'Ready' && one.resource.kind === kind && matches(one.resource));
@@ -129,7 +132,7 @@ function is(resource: Resource, kind: string, organization: string | undefined, 
   return resource.kind === kind && spec.organization === organization && metadata.name === name;
 }
 
-/** One problem for the whole checklist: the Consortium's counts include those of its resources. */
+/** Reports all failing controls as one problem, because the Consortium's counts include those of its resources. */
 function failingControls(resources: readonly Resource[]): Problem[] {
   const failing = resources.flatMap((resource) => {
     const secure = conditionOf(resource, 'Secure');

@@ -1,9 +1,9 @@
 import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 
-/** When the report of the tests was written. */
+/** Write time of the test report. */
 export const WRITTEN = '2026-06-01T12:00:00Z';
 
-/** A row that passes, with what a test changes of it. */
+/** Builds a passing row with the given overrides. */
 export function scope(change: Partial<ScopeVerdict> = {}): ScopeVerdict {
   return {
     kind: 'QuorumNode',

@@ -39,9 +39,9 @@ export const GENESIS = {
 export interface StandInOptions {
   /** Results by method. An Error becomes a JSON-RPC error, and undefined disables the method. */
   readonly answers?: Readonly<Record<string, unknown>>;
-  /** Replaces fields of block 0. */
+  /** Overrides for block 0. */
   readonly blockZero?: object;
-  /** Replaces fields of the other blocks. */
+  /** Overrides for all other blocks. */
   readonly block?: object;
   readonly status?: number;
 }

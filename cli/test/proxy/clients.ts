@@ -1,4 +1,4 @@
-/** What tests use to run the proxy and talk to it. */
+/** Test clients for the proxy. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -6,14 +6,14 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { WebSocket } from 'ws';
 
-// biome-ignore lint/suspicious/noExplicitAny: tests inspect answers of every shape
+// biome-ignore lint/suspicious/noExplicitAny: tests inspect responses of every shape
 type Json = any;
 
-/** A JWT that only the proxy reads. @param exp seconds since 1970 */
+/** Builds a JWT with a dummy signature, which the proxy does not verify. @param exp Unix time in seconds */
 export const unsignedToken = (exp: number): string =>
   `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`;
 
-/** Unlike fetch, this can set Host. What is not a string is sent as JSON. */
+/** Sends an HTTP request. Unlike fetch, it can set Host. A body that is not a string is sent as JSON. */
 export async function ask(
   url: string,
   body: unknown,

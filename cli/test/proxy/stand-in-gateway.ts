@@ -1,4 +1,4 @@
-/** A stand-in for a gateway, for the faults and the timing that a real one does not show on demand. */
+/** A stand-in for a gateway, for faults and timing that a real gateway cannot produce on demand. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
@@ -33,10 +33,10 @@ export async function startStandInGateway(pki: TestPki) {
     url: '',
     ca: pki.organization.certificatePem,
     seen: [] as Seen[],
-    /** Each answers every call with `id-N`, where N is its index. */
+    /** Open WebSockets. Each responds to every call with `id-N`, where N is its index. */
     sockets: [] as WebSocket[],
     hasGethPath: true,
-    /** Answers the next requests, one each. */
+    /** Handlers for the next requests, one per request. */
     next: [] as ((response: ServerResponse) => void)[],
     close(): void {
       server.close().closeAllConnections();

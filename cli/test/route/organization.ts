@@ -1,7 +1,7 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
 
-/** The pod of a QuorumNode or an HsmSigner, with the labels that the operator gives it. */
+/** Builds the pod of a QuorumNode or an HsmSigner, with the operator's labels. */
 export function gatewayPod({ kind, metadata: { name, namespace }, spec }: KubeObject, ready = true): KubeObject {
   const isNode = kind === 'QuorumNode';
   const labels = childLabels({

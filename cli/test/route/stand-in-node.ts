@@ -13,7 +13,7 @@ import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
 
 export class StandInNode {
-  /** Where new relays connect to, on loopback. */
+  /** Loopback port that new relays connect to. */
   gatewayPort = 0;
   /** The state that new pods report for their container. */
   state: object = { running: {} };
@@ -92,7 +92,7 @@ export class StandInNode {
 
   #forward(socket: WebSocket, pod: string): void {
     const send = (channel: number, bytes: Buffer): void => socket.send(Buffer.concat([Buffer.of(channel), bytes]));
-    // 8443, little-endian
+    // Port 8443, little-endian.
     for (const channel of [0, 1]) send(channel, Buffer.of(0xfb, 0x20));
     const relay = connect(this.#relays.get(pod)!.port, '127.0.0.1');
     relay.on('data', (bytes: Buffer) => send(0, bytes));

@@ -10,7 +10,7 @@ import { arbitrary, places, replaced } from '../../test/arbitrary.ts';
 import { repository } from '../../test/programs/repository.ts';
 import { kindDefinitions, schemas } from './crd.ts';
 
-/** Cases of each kind. A fixed seed keeps runs comparable; SEED and CASES widen the search. */
+/** Cases per kind. A fixed seed keeps runs comparable; SEED and CASES widen the search. */
 const CASES = Number(process.env.CASES ?? 40);
 const SEED = Number(process.env.SEED ?? 20_260_601);
 
@@ -62,7 +62,7 @@ test.each(kindDefinitions.map((definition) => [definition.resource.kind, definit
       }),
       { numRuns: CASES, seed: SEED },
     );
-    // A search that only ever meets one answer shows nothing.
+    // The comparison is meaningful only if both outcomes occur.
     expect(verdicts.accepted).toBeGreaterThan(CASES / 20);
     expect(verdicts.refused).toBeGreaterThan(CASES / 10);
   },

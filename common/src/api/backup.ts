@@ -23,7 +23,7 @@ import { pod } from './pod.ts';
 import { celQuantity } from './quantity.ts';
 import { QUORUMBACKUPS } from './resources.ts';
 
-/** What a backup can hold. Chain data is asked for by `spec.chainData`, logs by `spec.logs`. */
+/** Selectable backup contents. Chain data is selected by `spec.chainData`, and logs by `spec.logs`. */
 export const BACKUP_CONTENTS = [
   'NodeKeys',
   'Genesis',
@@ -319,5 +319,5 @@ export const quorumBackupDefinition: KindDefinition = {
   ],
 };
 
-/** Any new value asks for a backup at once. */
+/** Setting this annotation to a new value requests an immediate backup. */
 export const REQUEST_ANNOTATION = `${GROUP}/backup-requested`;

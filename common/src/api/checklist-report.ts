@@ -4,11 +4,14 @@ import { integer, listAtomic, listMap, text } from './common.ts';
 import type { ReportDefinition } from './definition.ts';
 import { CHECKLISTREPORTS } from './resources.ts';
 
-/** What a control may come out as. */
+/** Possible results of a control. */
 export const VERDICTS = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 export type VerdictName = (typeof VERDICTS)[number];
 
-/** Kinds of what a control is about. Organizations and documents are parts of the Consortium, by the names that they have there. */
+/**
+ * Kinds of object that a control applies to. Organizations and documents are entries in the Consortium, identified by
+ * their names there.
+ */
 export const SCOPE_KINDS = [
   'Consortium',
   'Document',
@@ -73,13 +76,13 @@ const report = z.object({
   controls: listMap(z.array(control).max(256), 'id').describe('Every control of the checklist.'),
 });
 
-/** One row of a report: a control, seen at one object. */
+/** One row of a report: a control's verdict for one object. */
 export type ScopeVerdict = z.output<typeof scope>;
 /** One control of a report with its rows. */
 export type ControlReport = z.output<typeof control>;
 /** The fields of a ChecklistReport, without those that every Kubernetes object has. */
 export type ChecklistReportContent = z.output<typeof report>;
-/** The checklist of one Consortium, by its name; cluster-scoped. */
+/** The cluster-scoped checklist of the Consortium with the same name. */
 export type ChecklistReport = ChecklistReportContent & { apiVersion: string; kind: string; metadata: ObjectMeta };
 
 export const checklistReportDefinition: ReportDefinition = {
@@ -116,12 +119,13 @@ export const checklistReportDefinition: ReportDefinition = {
 
 const summary = (what: string) => count().describe(what);
 
-/** `status.checklist` of the four kinds: what the report says of this object. */
+/** `status.checklist`: the report's counts for one Consortium, node or signer. */
 export const checklistStatus = z
   .object({
     passing: summary('Controls that pass for this resource.'),
     failing: summary('Controls that fail for this resource.'),
-    // A status that an older operator wrote lacks it, and is written again by others before the checklist is.
+    // Optional because a status from an older operator lacks it, and other controllers write that status again before
+    // the checklist is updated.
     relaxed: summary('Failing controls that Development does not require.').optional(),
     attested: summary('Controls that are attested.'),
     notApplicable: summary('Controls that do not apply to this resource.'),

@@ -7,7 +7,7 @@ it.each([
   ['db.data.svc', {}, /podLabels.*empty/],
   ['db.example', { app: 'postgres' }, /podLabels.*host.*\.svc/],
   ['192.0.2.7', { app: 'postgres' }, /podLabels.*host.*\.svc/],
-])('labels of the pods of a database are for a Service of this cluster: %s with %o', (host, podLabels, refusal) => {
+])('accepts podLabels only with an in-cluster Service as host: %s with %o', (host, podLabels, refusal) => {
   const { error } = postgres.safeParse({ host, name: 'd', user: 'u', certificate: {}, podLabels });
   expect(error?.issues.map(({ message }) => message)).toEqual(refusal && [expect.stringMatching(refusal)]);
 });

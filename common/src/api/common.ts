@@ -6,21 +6,25 @@ import { celQuantity, quantity } from './quantity.ts';
 export { quantity };
 
 /**
- * Building blocks of the four kinds. Every string, list and map is bounded: the API server estimates the cost of a CEL
- * rule from these bounds and refuses the CRD when they are missing. Patterns must mean the same in RE2 and JavaScript.
+ * Schema building blocks shared by the kinds. Every string, list and map is bounded, because the API server estimates
+ * the cost of a CEL rule from these bounds and refuses the CRD without them. Patterns must mean the same in RE2 and
+ * JavaScript.
  */
 
-/** A CEL rule of the CRD together with the same rule for zod; a rule that compares with `oldSelf` has no `check`. */
+/** A CEL rule of the CRD and its zod equivalent. A rule that compares with `oldSelf` has no `check`. */
 export interface Rule<T> {
   /** CEL expression over `self` (and `oldSelf`). */
   readonly rule: string;
-  /** What a person must write instead. */
+  /** Error message, including how to correct the manifest. */
   readonly message: string;
   /** The same rule in TypeScript, so that manifests are checked without an API server. */
   readonly check?: (self: T) => boolean;
-  /** Kubernetes' machine-readable reason; `FieldValueInvalid` unless told. (`FieldValueDuplicate` would swallow the message.) */
+  /**
+   * Machine-readable reason. Defaults to `FieldValueInvalid`. `FieldValueDuplicate` is excluded because it drops the
+   * message.
+   */
   readonly reason?: 'FieldValueForbidden' | 'FieldValueRequired';
-  /** `oldSelf` is an optional, and the rule also runs on create. */
+  /** Makes `oldSelf` a CEL optional, so that the rule also runs on create. */
   readonly optionalOldSelf?: true;
 }
 
@@ -35,20 +39,20 @@ export function rules<S extends z.ZodType>(schema: S, ...list: Rule<z.output<S>>
   return checked.meta({ 'x-kubernetes-validations': [...known, ...validations] }) as S;
 }
 
-/** A rule for a value that never changes; `what` names the field, `instead` says what to do. */
+/** Builds a rule that forbids changing a value. `what` names the field, and `instead` is the remedy. */
 export function immutable<T>(what: string, instead: string): Rule<T> {
   return { rule: 'self == oldSelf', message: `${what} cannot be changed: ${instead}`, reason: 'FieldValueForbidden' };
 }
 
 /**
- * A field's name as CEL calls it. Reserved words are escaped: unescaped they are found as well, but the API server's cost
- * estimate then takes them for unbounded.
+ * Escapes a field name that is a CEL reserved word. The unescaped name also resolves, but the API server's cost
+ * estimate then treats the field as unbounded.
  */
 export function celField(name: string): string {
   return ['namespace', 'import', 'package', 'function', 'const', 'in', 'as'].includes(name) ? `__${name}__` : name;
 }
 
-/** The parent's half of immutability: an optional field can be neither added nor removed. */
+/** Builds the parent's rule for an immutable optional field: it can be neither added nor removed. */
 export function neverAddedOrRemoved<T>(field: string, instead: string): Rule<T> {
   return {
     rule: `has(self.${celField(field)}) == has(oldSelf.${celField(field)})`,
@@ -57,7 +61,7 @@ export function neverAddedOrRemoved<T>(field: string, instead: string): Rule<T> 
   };
 }
 
-/** A list whose entries are told apart by `keys`: the API server refuses duplicates and merges entry by entry. */
+/** Marks a list as a map keyed by `keys`. The API server refuses duplicates and merges entry by entry. */
 export function listMap<S extends z.ZodArray>(schema: S, ...keys: string[]): S {
   const identity = (entry: unknown) => JSON.stringify(keys.map((key) => (entry as Record<string, unknown>)[key]));
   return schema
@@ -67,19 +71,19 @@ export function listMap<S extends z.ZodArray>(schema: S, ...keys: string[]): S {
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys }) as S;
 }
 
-/** A list that has one owner and is replaced as a whole. */
+/** Marks a list as atomic: it has one field manager and is replaced as a whole. */
 export function listAtomic<S extends z.ZodArray>(schema: S): S {
   return schema.meta({ 'x-kubernetes-list-type': 'atomic' }) as S;
 }
 
-/** A list of scalars without duplicates. */
+/** Marks a list of scalars as a set. */
 export function listSet<S extends z.ZodArray>(schema: S): S {
   return schema
     .refine((list) => new Set(list).size === list.length, { message: 'must not hold the same value twice' })
     .meta({ 'x-kubernetes-list-type': 'set' }) as S;
 }
 
-/** An integer; int64 in the CRD where 32 bits do not hold it. */
+/** A bounded integer. Its CRD format is int64 if the range exceeds 32 bits. */
 export function integer(minimum: number, maximum: number): z.ZodNumber {
   return z
     .int()
@@ -88,7 +92,6 @@ export function integer(minimum: number, maximum: number): z.ZodNumber {
     .meta({ format: maximum > 2 ** 31 - 1 || minimum < -(2 ** 31) ? 'int64' : 'int32' });
 }
 
-/** Text of bounded length. */
 export function text(maxLength: number, minLength = 1): z.ZodString {
   return z.string().min(minLength).max(maxLength);
 }
@@ -100,7 +103,7 @@ export function dnsLabel(maxLength = 63): z.ZodString {
 
 /** Longest name of a QuorumNode, TesseraNode or HsmSigner. */
 export const NAME_LENGTH = 40;
-/** Longest name of a Consortium and of an organization; together with a hyphen they make a namespace's name. */
+/** Longest names of a Consortium and an organization. Joined by a hyphen, they form a namespace name. */
 export const CONSORTIUM_NAME_LENGTH = 32;
 export const ORGANIZATION_NAME_LENGTH = 30;
 
@@ -114,18 +117,18 @@ export const enode = text(430).regex(
 );
 export const cidr = text(43).regex(/^[0-9a-fA-F.:]+\/[0-9]{1,3}$/);
 
-/** A Service of this cluster, `x.ns.svc`. A pattern for RE2 and JavaScript alike. */
+/** Matches an in-cluster Service host, `x.ns.svc`. Valid in both RE2 and JavaScript. */
 const SERVICE_HOST = '[^./:]+[.][^./:]+[.]svc([.][^/:]+)?';
-/** A host whose place a policy knows by itself: an address, or such a Service. */
+/** Matches a host that a NetworkPolicy can select without CIDRs: an IPv4 address or an in-cluster Service. */
 const KNOWN_HOST = `([0-9]{1,3}([.][0-9]{1,3}){3}|${SERVICE_HOST})`;
 const knownHost = `^${KNOWN_HOST}$`;
-/** The same in an https URL. */
+/** Matches an https URL with such a host. */
 export const knownUrl = `^https://${KNOWN_HOST}(:[0-9]+)?(/.*)?$`;
 
-/** Where a server is that is named by a host of the world outside: policies know addresses alone. */
+/** Address ranges of an external server that is given by host name, which a NetworkPolicy cannot match. */
 export const serverRanges = listSet(z.array(cidr).min(1).max(64)).optional();
 
-/** Labels by which pods are found. */
+/** Labels of a pod selector. */
 export const matchLabels = z.record(z.string(), text(63, 0)).meta({ maxProperties: 16 });
 
 export const httpsUrl = text(512).regex(/^https:\/\/[^\s@/?#]+(:[0-9]{1,5})?(\/[^\s@]*)?$/);
@@ -138,7 +141,10 @@ export const environmentSchema = rules(
 
 export const image = text(512).regex(/^[a-z0-9][-a-zA-Z0-9._/:]*(@sha256:[0-9a-f]{64})?$/);
 
-/** Rules by which images are pinned outside Development; for a parent that holds `environment` and the path `field`. */
+/**
+ * Builds the rules that require a digest-pinned image outside Development. Attach them to the object that has
+ * `environment` and the path `field`.
+ */
 export function imagePinned<T extends { environment: string }>(
   field: string,
   get: (self: T) => string | undefined,
@@ -164,7 +170,7 @@ export function imagePinned<T extends { environment: string }>(
 
 export const localRef = z.strictObject({ name: objectName.describe('Name of the object, in the same namespace.') });
 
-/** Fields that every namespaced kind starts with. */
+/** Spec fields shared by all namespaced kinds. */
 export const membership = {
   consortiumRef: rules(
     z.strictObject({ name: dnsLabel(CONSORTIUM_NAME_LENGTH).describe('Name of the Consortium.') }),
@@ -186,7 +192,7 @@ export const deletionPolicy = z
     'What happens to keys and volumes when this resource is deleted. Retain (default) keeps them. Delete destroys them permanently.',
   );
 
-/** Storage of one volume; `size` is its default. */
+/** Schema of a volume. `size` is the default size. */
 export function storage(size: string) {
   return rules(
     z.strictObject({
@@ -217,8 +223,9 @@ const amounts = z.strictObject({
 type Amounts = z.output<typeof amounts>;
 
 /**
- * Kubernetes refuses a pod whose request exceeds its limit. A stored object that already has such values stays writable while they are
- * unchanged. The rule says so itself, because Kubernetes 1.32 does not ratchet rules on status updates.
+ * Kubernetes refuses a pod whose request exceeds its limit. A stored object that already has such values stays writable
+ * while they are unchanged. The rule implements that itself, because Kubernetes 1.32 does not ratchet rules on status
+ * updates.
  */
 function requestWithinLimit(
   name: keyof Amounts,
@@ -318,7 +325,10 @@ interface WithPostgres {
   readonly database: { readonly postgres?: z.output<typeof postgres> | undefined };
 }
 
-/** For a parent that holds `environment` and `database.postgres`: its port is not open to the whole world. */
+/**
+ * Requires CIDRs for an external database outside Development, so that its port is not open to every address. Attach it
+ * to the object that has `environment` and `database.postgres`.
+ */
 export const databaseRanges: Rule<WithPostgres> = {
   rule: `self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('${knownHost}')`,
   message:
@@ -330,7 +340,9 @@ export const databaseRanges: Rule<WithPostgres> = {
   reason: 'FieldValueRequired',
 };
 
-/** Whether a policy could only name every address for a server. @param place host name, or https URL */
+/**
+ * Whether a NetworkPolicy would have to allow every address to reach a server. @param hostOrUrl host name or https URL
+ */
 export function isOpenToAll(place: string, cidrs: readonly string[] | undefined): boolean {
   return cidrs === undefined && !new RegExp(place.startsWith('https://') ? knownUrl : knownHost).test(place);
 }
@@ -352,10 +364,10 @@ export const conditionSchema = z.object({
   message: text(32768, 0).describe('Human-readable details, including what to do about a problem.'),
 });
 
-/** A condition by Kubernetes' conventions. Times are RFC 3339. */
+/** A standard Kubernetes condition. Times are RFC 3339. */
 export type Condition = z.output<typeof conditionSchema>;
 
-/** Fields that every status starts with. */
+/** Status fields shared by all kinds. */
 export const statusBase = {
   observedGeneration: integer(-1, Number.MAX_SAFE_INTEGER)
     .optional()
@@ -372,7 +384,7 @@ export const statusBase = {
     ),
 };
 
-/** When certificates expire, in the status of each kind. */
+/** Status field that lists certificates and their expiry times. */
 export const certificateStatuses = listMap(
   z
     .array(

@@ -12,7 +12,7 @@ it.each([
   ['https://2001:db8::4/', /\bhost\b/],
   ['https://tm.echo.example:90800/', /port.*65535/],
   ['https://[2001:db8::4]:0', /port.*65535/],
-])('URL of a transaction manager elsewhere: %s', (url, refusal) => {
+])('validates the remote Tessera URL %s', (url, refusal) => {
   const { error } = tesseraUrl.safeParse(url);
   expect(error?.issues.map(({ message }) => message)).toEqual(refusal && [expect.stringMatching(refusal)]);
 });

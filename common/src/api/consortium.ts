@@ -43,7 +43,8 @@ const consensus = z
         'QBFT (default), IBFT or Raft. Raft trusts every participant, so it is allowed only for a single organization in Development.',
       ),
     blockPeriodSeconds: integer(1, 3600).default(2).describe('Minimum time between blocks, in seconds.'),
-    // Two rounds lost in a row, as GoQuorum does now and then while a validator is away, are 9 s then: three default periods and one time-out.
+    // GoQuorum sometimes loses two rounds in a row while a validator is down. With this default that takes 9 s, which
+    // equals three default block periods plus one timeout.
     requestTimeoutSeconds: integer(1, 3600)
       .default(3)
       .describe('Timeout of the first consensus round, in seconds. It doubles with each round.'),
@@ -64,7 +65,7 @@ const consensus = z
   .prefault({})
   .describe('Consensus settings. They are part of the genesis.');
 
-/** Consensus settings of a new network that declares none; times in seconds. */
+/** Default consensus settings of a new network. Times are in seconds. */
 export const consensusDefaults = consensus.parse(undefined);
 
 const decimal = text(78).regex(/^(0|[1-9][0-9]*)$/);
@@ -174,10 +175,10 @@ const validator = rules(
   },
 );
 
-/** Short, since the API server's cost estimate multiplies it by every URL there may be. */
+/** Kept short, because the API server's cost estimate multiplies its length by the maximum number of URLs. */
 const HOST_AND_PORT = String.raw`^\w+://([\w.-]+|\[[\w.:]+])(:\d{1,5})?(/|$)`;
 
-/** URL of a transaction manager elsewhere. */
+/** URL of a remote Tessera. */
 export const tesseraUrl = rules(
   httpsUrl,
   {
@@ -205,7 +206,7 @@ const remote = z.strictObject({
     .describe("PEM bundle of the CA that issues the organization's Tessera certificates."),
 });
 
-/** `<namespace>-tessera` must be a name of a namespace, too: 63 characters. */
+/** `<namespace>-tessera` must also fit the 63 characters of a namespace name. */
 const SEGMENTED_LENGTH = 63 - '-tessera'.length;
 
 const organization = rules(
@@ -392,7 +393,7 @@ const specShape = z.strictObject({
 
 type Shape = z.output<typeof specShape>;
 
-/** Faulty validators that n validators tolerate. */
+/** Number of faulty validators that n validators tolerate. */
 const tolerated = (n: number) => Math.floor((n - 1) / 3);
 const held = (self: Shape, name: string) => self.validators.filter((v) => v.organization === name).length;
 const relaxed = (self: Shape) => self.environment === 'Development' || self.genesis.import !== undefined;
@@ -607,7 +608,7 @@ const CORRECTABLE = [
   '(!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash)))',
 ].join(' && ');
 
-/** Rules over the whole object, because only its status shows whether a node has started. */
+/** These rules are on the whole object, because only the status shows whether a node has started. */
 const genesisIsFixed = ['chainId', 'consensus', 'genesis'].map((field) => ({
   rule: `self.spec.${field} == oldSelf.spec.${field} || (${CORRECTABLE})`,
   message: `${field} cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium`,

@@ -26,11 +26,11 @@ function documents(file: string): Manifest[] {
 }
 
 test.each(kindDefinitions.map((definition) => [definition.resource.kind, definition] as const))(
-  'the API server stores the CRD of %s unchanged and calls its schema structural',
+  'the API server stores the CRD of %s unchanged and accepts its schema as structural',
   async (_, definition) => {
     const crd = customResourceDefinition(definition);
     const reply = await api.request('GET', objectPath(crd));
-    // Argo CD reports a CRD as OutOfSync for good if the API server drops a value, such as an empty map.
+    // Argo CD reports a CRD as permanently OutOfSync if the API server drops a value, such as an empty map.
     expect(JSON.parse(reply.text).spec.versions).toEqual(crd.spec.versions);
     const conditions: { type: string; status: string }[] = JSON.parse(reply.text).status.conditions;
     expect(conditions.find((condition) => condition.type === 'Established')?.status).toBe('True');
@@ -38,7 +38,7 @@ test.each(kindDefinitions.map((definition) => [definition.resource.kind, definit
   },
 );
 
-test('the examples are accepted as they are, and a new resource is not current yet for kstatus', async () => {
+test('accepts the examples, and defaults observedGeneration to -1 for kstatus', async () => {
   const files = ['consortium', 'backup', 'tessera-production', 'tessera-segment', 'tessera-cloudnativepg'];
   const manifests = [...files, 'managed-postgres', 'cloudhsm/signer'].flatMap((file) => {
     const found = documents(join(examples, `${file}.yaml`));
@@ -63,9 +63,9 @@ test('the examples are accepted as they are, and a new resource is not current y
 describe('examples/invalid', () => {
   const files = readdirSync(join(examples, 'invalid')).filter((file) => file.endsWith('.yaml'));
 
-  test('there are many', () => expect(files.length).toBeGreaterThanOrEqual(25));
+  test('contains at least 25 examples', () => expect(files.length).toBeGreaterThanOrEqual(25));
 
-  test.concurrent.each(files)('%s', async (file) => {
+  test.concurrent.each(files)('refuses %s with the expected message', async (file) => {
     const path = join(examples, 'invalid', file);
     const expected = /^# expect: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1];
     expect(expected).toBeTruthy();
@@ -85,7 +85,7 @@ describe('examples/invalid', () => {
   });
 });
 
-/** An own place for each file, so that files do not meet on a shared server. */
+/** Gives each example a unique name and this run's namespace, to avoid conflicts on a shared API server. */
 function placed(manifest: Manifest, file: string): Manifest {
   const name = manifest.metadata.name === 'wrong' ? `w${unique}${hash(file)}` : manifest.metadata.name;
   const metadata = { ...manifest.metadata, name };

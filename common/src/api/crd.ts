@@ -19,10 +19,9 @@ export const kindDefinitions: readonly KindDefinition[] = [
   quorumBackupDefinition,
 ];
 
-/** Kinds that the operator alone writes: no spec and no status. */
+/** Kinds that only the operator writes. They have no spec and no status. */
 export const reportDefinitions: readonly ReportDefinition[] = [checklistReportDefinition];
 
-/** A CustomResourceDefinition manifest. */
 export interface CustomResourceDefinition {
   apiVersion: 'apiextensions.k8s.io/v1';
   kind: 'CustomResourceDefinition';
@@ -49,7 +48,7 @@ export interface CustomResourceDefinition {
   };
 }
 
-/** The CRD of one kind. Pure: equal definitions give equal manifests. */
+/** Builds the CRD of a kind. The result is deterministic. */
 export function customResourceDefinition(definition: KindDefinition): CustomResourceDefinition {
   return manifest(definition, {
     name: VERSION,
@@ -61,7 +60,7 @@ export function customResourceDefinition(definition: KindDefinition): CustomReso
   });
 }
 
-/** The CRD of a kind that only reports: its content stands beside metadata, and the operator writes it as a whole. */
+/** Builds the CRD of a report kind. Its content is at the top level, and the operator writes it as a whole. */
 export function reportResourceDefinition(definition: ReportDefinition): CustomResourceDefinition {
   const { resource, description, columns } = definition;
   const { properties, required = [] } = reportSchema(definition);
@@ -81,7 +80,7 @@ export function reportResourceDefinition(definition: ReportDefinition): CustomRe
   });
 }
 
-/** The structural schema of what a report holds. */
+/** Returns the structural schema of a report's content. */
 export function reportSchema({ resource, content }: ReportDefinition): StructuralSchema {
   return structuralSchema(content, resource.kind);
 }
@@ -127,14 +126,14 @@ function objectSchema(definition: KindDefinition): object {
     properties: {
       ...objectProperties(definition.resource.kind),
       spec,
-      // The default tells kstatus (Flux, Helm, kpt) that a resource the operator has not seen yet is not ready.
+      // This default makes kstatus (Flux, Helm, kpt) treat a resource as not ready until the operator has observed it.
       status: { ...status, default: { observedGeneration: -1 } },
     },
     'x-kubernetes-validations': definition.rules,
   };
 }
 
-/** The structural schemas of spec and status, with their descriptions. */
+/** Returns the structural schemas of spec and status, with their descriptions. */
 export function schemas(definition: KindDefinition): { spec: StructuralSchema; status: StructuralSchema } {
   const kind = definition.resource.kind;
   return {

@@ -11,7 +11,7 @@ export interface PrinterColumn {
   readonly priority?: number;
 }
 
-/** Everything from which the CRD and the reference page of one kind are made. */
+/** Input for generating a kind's CRD and reference page. */
 export interface KindDefinition {
   readonly resource: ResourceType;
   readonly shortName: string;
@@ -19,13 +19,16 @@ export interface KindDefinition {
   readonly description: string;
   readonly spec: z.ZodType;
   readonly status: z.ZodType;
-  /** Rules over the whole object, where `metadata.name` can be seen. */
+  /** CEL rules on the whole object, which can read `metadata.name`. */
   readonly rules: readonly { readonly rule: string; readonly message: string }[];
   /** The kind's own columns, shown between REASON and MESSAGE. */
   readonly columns: readonly PrinterColumn[];
 }
 
-/** Everything from which the CRD and the page are made of a kind that only reports: no spec, no status, its content at the top. */
+/**
+ * Input for generating the CRD and reference page of a report kind, which has top-level content instead of spec and
+ * status.
+ */
 export interface ReportDefinition {
   readonly resource: ResourceType;
   readonly shortName: string;
@@ -34,7 +37,7 @@ export interface ReportDefinition {
   readonly columns: readonly PrinterColumn[];
 }
 
-/** A rule that bounds the length of the object's name, so that names made from it stay legal. */
+/** Builds a rule that limits the length of the object's name, so that derived names stay valid. */
 export function nameRule(maxLength: number): { rule: string; message: string } {
   return {
     rule: `self.metadata.name.size() <= ${maxLength} && !self.metadata.name.contains('.')`,

@@ -2,7 +2,10 @@ import { z } from 'zod';
 import { rules, text } from './common.ts';
 import { notReserved, stringMap } from './pod.ts';
 
-/** `spec.exposure`: how peers outside the cluster reach a port. @param what of whom, in words */
+/**
+ * Schema of `spec.exposure`: how peers outside the cluster reach a port. @param what noun for the exposed workload,
+ * used in descriptions
+ */
 export function exposure(port: number, what: string) {
   return rules(
     z.strictObject({
