@@ -17,7 +17,7 @@ import { Informers } from './informers.ts';
 
 const OURS = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
 
-/** Informers with the rights of a user who may watch Namespaces everywhere, and the rest only where a RoleBinding says so. */
+/** Creates informers as a user who may watch Namespaces cluster-wide, and other types only through a RoleBinding. */
 async function setup() {
   const admin = testClient(apiServer().kubeconfig);
   const user = `operator-${crypto.randomUUID()}`;
@@ -82,7 +82,7 @@ async function setup() {
   return { admin, client, informers, stop, grant, put };
 }
 
-it('follows what is ours in a namespace as soon as a RoleBinding lets it', async () => {
+it("caches a namespace's managed objects as soon as a RoleBinding permits it", async () => {
   const { admin, informers, stop, grant, put } = await setup();
   const namespace = await testNamespace(admin);
   await put(namespace, 'ours');
@@ -105,7 +105,7 @@ it('follows what is ours in a namespace as soon as a RoleBinding lets it', async
   expect(events).toEqual(['added ours']);
 });
 
-it('is one view over all namespaces for handlers and indexes, also of namespaces added later', async () => {
+it('gives handlers and indexes one view over all namespaces, including those added later', async () => {
   const { admin, informers, stop, grant, put } = await setup();
   const [one, two] = [await testNamespace(admin), await testNamespace(admin)];
   await Promise.all([grant(one), grant(two), put(one, 'a'), put(two, 'b')]);
@@ -127,7 +127,7 @@ it('is one view over all namespaces for handlers and indexes, also of namespaces
   expect(informers.secrets.hasSynced).toBe(true);
 });
 
-it('costs nothing to add again, and forgets a namespace without telling its objects as deleted', async () => {
+it('adds a namespace idempotently, and removes it without delete events', async () => {
   const { admin, client, informers, stop, grant, put } = await setup();
   const namespace = await testNamespace(admin);
   await Promise.all([grant(namespace), put(namespace, 'a')]);
@@ -150,7 +150,7 @@ it('costs nothing to add again, and forgets a namespace without telling its obje
   expect(informers.secrets.list()).toHaveLength(2);
 });
 
-it('stops following a namespace that is gone', async () => {
+it('stops following a deleted namespace', async () => {
   const { admin, informers, stop, grant } = await setup();
   const namespace = await testNamespace(admin);
   await grant(namespace);
@@ -158,14 +158,14 @@ it('stops following a namespace that is gone', async () => {
   await informers.addNamespace(namespace);
   await admin.delete(NAMESPACES, { name: namespace });
   expect(informers.isFollowing(namespace)).toBe(true);
-  // What the namespace controller of a whole cluster does when all content is gone.
+  // Finalize the namespace, as the namespace controller of a full cluster would.
   const path = `/api/v1/namespaces/${namespace}`;
   const live = await admin.get(NAMESPACES, { name: namespace });
   await admin.send({ method: 'PUT', path: `${path}/finalize`, body: { ...live, spec: { finalizers: [] } } });
   await eventually(async () => !informers.isFollowing(namespace), 'it is not followed any more');
 });
 
-it('says what fails when a namespace cannot be followed in time, and goes on trying', async () => {
+it('reports the cause when a namespace does not sync in time, and keeps retrying', async () => {
   const { admin, informers, stop, grant } = await setup();
   const namespace = await testNamespace(admin);
   informers.start(stop.signal);
@@ -177,7 +177,7 @@ it('says what fails when a namespace cannot be followed in time, and goes on try
   expect(informers.isFollowing(namespace)).toBe(true);
 });
 
-it('waits for start, and lets those who wait go when the namespace is removed', async () => {
+it('addNamespace waits for start, and resolves when the namespace is removed', async () => {
   const { admin, informers, stop, grant } = await setup();
   const [one, two] = [await testNamespace(admin), await testNamespace(admin)];
   await grant(one);
@@ -189,7 +189,7 @@ it('waits for start, and lets those who wait go when the namespace is removed', 
   await never;
 });
 
-it('names what is cached when asked for what is not', async () => {
+it('lists the cached types in the error for an uncached type', async () => {
   const { informers } = await setup();
   expect(() => informers.of(PODS)).toThrow(/^pods .*: namespaces, secrets/);
 });

@@ -37,7 +37,7 @@ import { Informer, type InformerOptions, type InformerView } from '../runtime/in
 import { NamespacedView } from '../runtime/namespaced-view.ts';
 import { removalTaints } from './node-drain.ts';
 
-/** Watched in the whole cluster. */
+/** Types that are watched cluster-wide. */
 export const CLUSTER_WIDE: readonly ResourceType[] = [
   CONSORTIUMS,
   QUORUMNODES,
@@ -48,7 +48,10 @@ export const CLUSTER_WIDE: readonly ResourceType[] = [
   NODES,
 ];
 
-/** Watched namespace by namespace, by the rights of a RoleBinding there, and only what carries our managed-by label. */
+/**
+ * Types that are watched per namespace, through its RoleBinding. Only objects with the operator's managed-by label are
+ * cached.
+ */
 export const PER_NAMESPACE: readonly ResourceType[] = [
   SECRETS,
   CONFIGMAPS,
@@ -67,17 +70,17 @@ export const PER_NAMESPACE: readonly ResourceType[] = [
   LIMITRANGES,
 ];
 
-/** Rights in a fresh namespace take a moment to settle, so the first attempts follow each other quickly. */
+/** RBAC takes a moment to apply in a new namespace, so the first retries are quick. */
 const NAMESPACE_TIMES = { backoffMs: 200 };
 
-/** A namespace is tried again at once no more often than this, however often it is asked for. */
+/** Minimum interval between forced retries of a namespace's informers. */
 const KICK_MS = 2_000;
 
 export interface InformersOptions {
   log?: Logger;
   clusterWide?: readonly ResourceType[];
   perNamespace?: readonly ResourceType[];
-  /** For tests: times of the reflectors. */
+  /** Overrides the reflectors' timing in tests. */
   times?: InformerOptions['times'];
 }
 
@@ -87,7 +90,7 @@ interface FollowedNamespace {
   kickedAt: number;
 }
 
-/** The caches of the process: one a type, over the whole cluster or over the namespaces of hosted organizations. */
+/** The operator's caches, one per type. Each covers the whole cluster or the namespaces of hosted organizations. */
 export class Informers {
   readonly #client: KubeClient;
   readonly #options: InformersOptions;
@@ -108,7 +111,7 @@ export class Informers {
     }
   }
 
-  /** @throws Error when the type is not among those that are watched. */
+  /** @throws Error if the type is not watched */
   of<T extends KubeObject = KubeObject>(type: ResourceType): InformerView<T> {
     const name = typeName(type);
     const view = this.#clusterWide.get(name) ?? this.#perNamespace.get(name);
@@ -195,7 +198,7 @@ export class Informers {
     return this.of(LIMITRANGES);
   }
 
-  /** Resolves when the cluster-wide caches are filled. */
+  /** Resolves when the cluster-wide caches have synced. */
   get synced(): Promise<void> {
     return Promise.all([...this.#clusterWide.values()].map(({ synced }) => synced)).then(() => undefined);
   }
@@ -204,12 +207,14 @@ export class Informers {
     return [...this.#clusterWide.values()].every(({ hasSynced }) => hasSynced);
   }
 
-  /** Names of the cluster-wide caches that are not filled yet, for /readyz. */
+  /** Names of the cluster-wide caches that have not synced, for /readyz. */
   get waitingFor(): string[] {
     return [...this.#clusterWide].filter(([, { hasSynced }]) => !hasSynced).map(([name]) => name);
   }
 
-  /** Starts the cluster-wide caches and those of the namespaces added until now and later. Ends with the signal. */
+  /**
+   * Starts the cluster-wide caches and those of all current and future namespaces. They stop when the signal aborts.
+   */
   start(signal: AbortSignal): void {
     this.#signal = signal;
     for (const informer of this.#clusterWide.values()) {
@@ -218,27 +223,27 @@ export class Informers {
     for (const namespace of this.#namespaces.values()) {
       this.#run(namespace, signal);
     }
-    // A namespace that is gone would be asked for again and again, and each time refused: its RoleBinding went with it.
+    // Watches of a deleted namespace would be retried and refused forever, because its RoleBinding is gone.
     const stop = this.#clusterWide.get(typeName(NAMESPACES))?.onChange(({ type, object }) => {
       if (type === 'deleted') this.removeNamespace(object.metadata.name);
     });
     signal.addEventListener('abort', () => stop?.(), { once: true });
   }
 
-  /** Whether all children in the namespace are in the caches, so that what is not in them does not exist. */
+  /** Whether the namespace's caches have synced, so that a missing managed object does not exist. */
   isFollowing(namespace: string): boolean {
     return this.#namespaces.get(namespace)?.informers.every(({ hasSynced }) => hasSynced) === true;
   }
 
   /**
-   * Follows the children in a namespace. Idempotent and cheap: a controller may call it at the start of each reconcile.
-   * @returns a promise that resolves when all are in the caches
-   * @throws Error after timeoutMs (default 20 s), saying what fails; the caches go on trying, so call it again
+   * Starts caching a namespace's managed objects. Idempotent and cheap enough to call in every reconcile.
+   * @returns a promise that resolves when the caches have synced
+   * @throws Error with the cause after `timeoutMs`; the caches keep retrying, so call it again
    */
   async addNamespace(namespace: string, timeoutMs = 20_000): Promise<void> {
     const followed = this.#namespaces.get(namespace) ?? this.#follow(namespace);
     const waiting = followed.informers.filter(({ hasSynced }) => !hasSynced);
-    // Also caches that were filled may be failing now: the namespace was deleted and made again.
+    // Retry synced caches too. They may be failing because the namespace was deleted and recreated.
     if (Date.now() - followed.kickedAt > KICK_MS) {
       followed.kickedAt = Date.now();
       for (const informer of followed.informers) {
@@ -248,7 +253,7 @@ export class Informers {
     if (waiting.length === 0) {
       return;
     }
-    followed.stop.signal.throwIfAborted(); // stopped caches never fill
+    followed.stop.signal.throwIfAborted(); // stopped caches never sync
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(notFollowed(namespace, waiting, timeoutMs)), timeoutMs);
@@ -261,7 +266,7 @@ export class Informers {
     }
   }
 
-  /** Stops following a namespace and forgets its objects, without telling them as deleted. */
+  /** Stops following a namespace and drops its objects without emitting delete events. */
   removeNamespace(namespace: string): void {
     const followed = this.#namespaces.get(namespace);
     if (followed === undefined) {
@@ -314,7 +319,7 @@ export class Informers {
 
 const PLACES = new Set(['topology.kubernetes.io/region', 'topology.kubernetes.io/zone']);
 
-/** Keeps of a Node only its region and zone, and whether it is being drained. */
+/** Reduces a cached Node to its region, its zone and its drain state. */
 function slimNode(node: KubeObject): KubeObject {
   const { name, uid, resourceVersion, deletionTimestamp, labels: held = {} } = node.metadata;
   const places = Object.fromEntries(Object.entries(held).filter(([label]) => PLACES.has(label)));

@@ -28,7 +28,7 @@ it.each([
   'aws-node-termination-handler/rebalance-recommendation',
   'kubernetes.azure.com/scalesetpriority',
   'node.kubernetes.io/not-ready',
-])('taint %s is no drain', (key) => {
+])('taint %s is not a drain', (key) => {
   expect(isDraining(tainted(key))).toBe(false);
 });
 
@@ -37,6 +37,6 @@ it.each([
   ['being deleted', node({}, { deletionTimestamp: '2026-01-01T00:00:00Z' }), true, true],
   ['in service', node({ unschedulable: false }), false, false],
   ['not in the cache', undefined, false, false],
-])('a Kubernetes node that is %s', (_, given, draining, removed) => {
+])('reports the drain state of a Kubernetes node that is %s', (_, given, draining, removed) => {
   expect([isDraining(given), isBeingRemoved(given)]).toEqual([draining, removed]);
 });

@@ -19,12 +19,14 @@ export function removalTaints(node: KubeObject | undefined): { readonly key: str
   return taints.filter(({ key }) => REMOVAL_TAINTS.has(key));
 }
 
-/** The Kubernetes node is being deleted, or a controller has announced that it will be. A deadline may be running. */
+/**
+ * Whether the Kubernetes node is being deleted, or a controller has announced its deletion. A deadline may be running.
+ */
 export function isBeingRemoved(node: KubeObject | undefined): boolean {
   return Boolean(node?.metadata.deletionTimestamp) || removalTaints(node).length > 0;
 }
 
-/** Evictions from the Kubernetes node are to be expected. */
+/** Whether evictions from the Kubernetes node are expected. */
 export function isDraining(node: KubeObject | undefined): boolean {
   return node?.spec?.unschedulable === true || isBeingRemoved(node);
 }

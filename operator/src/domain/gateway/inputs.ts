@@ -1,4 +1,4 @@
-/** Reads what a gateway is configured from: member directory, genesis and other gateways. */
+/** Reads the inputs of a gateway's configuration: the member directory, the genesis and the other gateways. */
 
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
@@ -10,7 +10,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../directory/directory.ts';
 
 export interface GenesisReading {
-  /** ConfigMap that holds it. */
+  /** Name of the ConfigMap with the genesis. */
   readonly configMap?: string | undefined;
   /** UID of that ConfigMap. */
   readonly uid?: string | undefined;
@@ -20,12 +20,12 @@ export interface GenesisReading {
   readonly chainId: number;
   /** Decimal string. */
   readonly gasLimit: string;
-  /** The ConfigMap holds it compressed. */
+  /** Whether the ConfigMap stores the genesis compressed. */
   readonly compressed?: boolean | undefined;
   readonly effective?: EffectiveConfiguration | undefined;
 }
 
-/** The genesis as the Consortium's controller stored it. */
+/** Reads the genesis that the Consortium controller stored. */
 export function readGenesis(configMap: KubeObject | undefined): GenesisReading | undefined {
   const text = storedGenesis(configMap);
   const configHash: unknown = configMap?.data?.configHash;
@@ -37,15 +37,16 @@ export function readGenesis(configMap: KubeObject | undefined): GenesisReading |
   return { configMap: name, uid, sha256, configHash, chainId, gasLimit, compressed, effective };
 }
 
-/** The member directory as the Consortium's controller delivered it. */
+/** Reads the member directory that the Consortium controller wrote. */
 export function readDirectory(configMap: KubeObject | undefined): MemberDirectory | undefined {
   const text: unknown = configMap?.data?.[MEMBERS_KEY];
   return typeof text === 'string' ? parseDirectory(text) : undefined;
 }
 
 /**
- * Gateways of an organization's nodes, which stand in for each other. A suspended node with Tessera stays listed: without it, the others
- * would conclude that the organization has no private state and answer from the public one.
+ * Lists the gateways of an organization's nodes, which fail over to each other. A suspended node with Tessera stays
+ * listed: without it, the others would conclude that the organization has no private state and respond from the public
+ * state.
  */
 export function doorsOf(nodes: readonly QuorumNode[], organization: string, namespace: string): OtherDoor[] {
   return nodes

@@ -1,4 +1,4 @@
-/** What the status of a QuorumNode or HsmSigner reports about its issuers' keys. */
+/** Reports the state of issuer keys in the status of a QuorumNode or HsmSigner. */
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { removeCondition, setCondition } from '../../runtime/conditions.ts';
 import { issuerReasons } from '../reasons/issuers.ts';
@@ -12,7 +12,7 @@ interface Problem {
   readonly message: string;
 }
 
-/** The first issuer without usable keys. A failed fetch is none while the last good keys are in force. */
+/** Finds the first issuer without usable keys. A failed fetch does not count while the last good keys are in use. */
 export function issuerFinding(issuers: readonly IssuerReading[]): Problem | undefined {
   return issuers.map(keysProblem).find((problem) => problem !== undefined);
 }
@@ -48,7 +48,7 @@ function fetchProblem({ field, keys, fetch }: IssuerReading): Problem | undefine
   };
 }
 
-/** Sets IssuerKeysReady, or removes it if the operator fetches the keys of no issuer. */
+/** Sets condition IssuerKeysReady, or removes it if no issuer's keys are fetched. */
 export function withIssuerKeysCondition(
   conditions: readonly Condition[],
   issuers: readonly IssuerReading[],

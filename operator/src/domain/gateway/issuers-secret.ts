@@ -1,4 +1,4 @@
-/** Secret `<gateway>-issuers`: the issuers that running gateways reload. It is also the store of their last good keys. */
+/** Secret `<gateway>-issuers` contains the issuers that running gateways reload, and stores their last good keys. */
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type FollowedIssuer, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
@@ -10,11 +10,11 @@ import { base64Values, manifest } from '../workload/manifest.ts';
 export const ISSUERS_KEY = 'issuers.json';
 const FETCHES_KEY = 'fetches.json';
 
-/** How the last fetch of an issuer's keys ended. */
+/** Outcome of the last fetch of an issuer's keys. */
 const fetchOutcome = z.object({
   issuer: z.string(),
   reason: z.enum(['JwksFetched', 'JwksFetchFailed', 'JwksHostNotAllowed']),
-  /** The same for the same failure, because each change is a write. */
+  /** Must be stable for the same failure, because each change causes a write. */
   message: z.string(),
 });
 export type FetchOutcome = z.output<typeof fetchOutcome>;

@@ -1,4 +1,4 @@
-/** The token issuers of a gateway, and the keys that are known for them. */
+/** The token issuers of a gateway and their keys. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
@@ -20,7 +20,7 @@ export interface DeclaredIssuer {
   readonly field: string;
 }
 
-/** One token issuer with the keys that were found for it. */
+/** A token issuer and its keys. */
 export interface IssuerReading {
   readonly issuer: string;
   readonly audience: string;
@@ -33,7 +33,7 @@ export interface IssuerReading {
 
 export const isFetched = (spec: IssuerSpec): boolean => spec.jwks === undefined && spec.jwksConfigMapRef === undefined;
 
-/** The node's issuers, then those of its signer whose name is not among them. */
+/** Lists the node's issuers, then its signer's. The node's entry wins for a duplicate issuer. */
 export function nodeIssuers(node: QuorumNode, signer: HsmSigner | undefined): DeclaredIssuer[] {
   const own = declared(node, node.spec.rpc.issuers, (index) => `spec.rpc.issuers[${index}]`);
   const field = (index: number) => `spec.issuers[${index}] of HsmSigner ${signer?.metadata.name}`;
@@ -54,7 +54,10 @@ function declared(
   return issuers.map((spec, index) => ({ spec, audience: spec.audience ?? byDefault, field: field(index) }));
 }
 
-/** Fetches nothing from an issuer: those keys are read from the Secret that the issuers controller writes. */
+/**
+ * Reads the keys of each issuer without contacting it. Fetched keys come from the Secret that the issuers controller
+ * writes.
+ */
 export function readIssuers(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   { metadata }: QuorumNode | HsmSigner,
@@ -75,7 +78,7 @@ export function readIssuers(
   );
 }
 
-/** The keys in `jwks` or `jwksConfigMapRef`. */
+/** Reads the keys in `jwks` or `jwksConfigMapRef`. */
 export async function readSuppliedKeys(client: KubeClient, namespace: string, spec: IssuerSpec): Promise<JwksReading> {
   const reference = spec.jwksConfigMapRef;
   if (!reference) return readJwks(spec.jwks ?? '', 'The field jwks');
@@ -84,7 +87,7 @@ export async function readSuppliedKeys(client: KubeClient, namespace: string, sp
   return text === undefined ? { kind: 'missing', source } : readJwks(text, source);
 }
 
-/** kubectl puts a UTF-16 file, which PowerShell writes, into `binaryData`. */
+/** Reads a ConfigMap key as text. kubectl puts a UTF-16 file, as PowerShell writes it, into `binaryData`. */
 export async function readConfigMapText(
   client: KubeClient,
   namespace: string,
@@ -95,7 +98,7 @@ export async function readConfigMapText(
   return configMap?.data?.[key] ?? (binary && asciiText(Buffer.from(binary, 'base64')));
 }
 
-/** The issuers as door.json lists them. */
+/** Converts issuers to their form in door.json, omitting those without keys. */
 export function configuredIssuers(readings: readonly IssuerReading[]): DoorConfig['issuers'] {
   return readings.flatMap(({ issuer, audience, rules, keys }) =>
     keys.kind === 'ok' ? [{ issuer, audience, ...rules, jwks: keys.jwks }] : [],

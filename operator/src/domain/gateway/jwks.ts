@@ -4,10 +4,7 @@ const ASYMMETRIC = new Set(['EC', 'RSA', 'OKP']);
 /** Members that only private or symmetric keys have (RFC 7518, section 6). */
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth', 'k'];
 
-/**
- * Reads the text of a JWK Set (RFC 7517). Problems are named by entry and never quote a value: somebody may have put a
- * private key there.
- */
+/** Parses a JWK Set (RFC 7517). A problem names the entry and never quotes a value, which could be a private key. */
 export function readJwks(text: string, source: string): JwksReading {
   let value: unknown;
   try {
@@ -45,7 +42,7 @@ export type Jwks = FollowedIssuer['jwks'];
 
 export type JwksReading =
   | { readonly kind: 'ok'; readonly jwks: Jwks }
-  /** `source`: "ConfigMap x, key y" or "the field itself". */
+  /** `source` describes the origin in messages, such as "ConfigMap x, key y". */
   | { readonly kind: 'missing'; readonly source: string }
   | { readonly kind: 'invalid'; readonly source: string; readonly problem: string }
   /** No fetch has succeeded yet. */

@@ -18,11 +18,11 @@ const module = {
 const planOf = (changes: object = {}) =>
   modulePlan(signer({ module: { ...module, ...changes }, token: { pinSecretRef: { name: 'pins' } } }), undefined);
 
-describe('a daemon', () => {
+describe('an HSM daemon', () => {
   const plan = planOf();
   const [, daemon] = moduleContainers('Production', plan);
 
-  it('is a hardened native sidecar with a uid of its own, and its arguments bypass the shell', () => {
+  it('is a hardened native sidecar with its own UID, and its arguments bypass the shell', () => {
     expect(daemon).toMatchObject({
       image: 'vendor:1',
       restartPolicy: 'Always',
@@ -32,7 +32,7 @@ describe('a daemon', () => {
     });
   });
 
-  it('shares the configuration and the writable paths with the module, and mounts nothing else of the pod', () => {
+  it('shares the configuration and writable paths with the module, and mounts no other pod volume', () => {
     const shared = [
       { name: 'hsm-config', mountPath: '/opt/vendor/etc', readOnly: true },
       { name: 'hsm-writable-0', mountPath: '/opt/vendor/sockets' },
@@ -56,7 +56,7 @@ describe('a daemon', () => {
   });
 });
 
-it('the working directory reaches every process that loads the module through its environment', () => {
+it('passes the working directory to the module through an environment variable', () => {
   expect(planOf().environment).toEqual({ [HSM_WORKING_DIR]: '/opt/vendor/etc' });
 });
 
@@ -65,7 +65,7 @@ describe('mount paths', () => {
   const ours = [...Object.values(doorPaths), ...Object.values(modulePaths), '/var/run/secrets/quorum-operator'];
 
   it.each([...ours, '/app', '/tmp', '/usr/local/bin', '/lib/x86_64-linux-gnu', '/dev/termination-log'])(
-    'nothing may hide %s or a parent of it',
+    'refuses %s and its parent directories',
     (path) => {
       const parents = path.split('/').map((_, index, parts) => parts.slice(0, index + 1).join('/') || '/');
       expect(parents.filter(accepted)).toEqual([]);
@@ -79,12 +79,14 @@ describe('mount paths', () => {
     '/run/p11-kit',
     '/var/log/hsm',
     '/application',
-  ])('%s is accepted', (path) => expect(accepted(path)).toBe(true));
+  ])('accepts %s', (path) => expect(accepted(path)).toBe(true));
 
   it.each([
     [['/opt/a', '/opt/ab'], true],
     [['/opt/a', '/opt/a/b'], false],
     [['/opt/a/'], false],
     [['/opt/./a'], false],
-  ])('%j: %s', (writablePaths, valid) => expect(hsmModule.safeParse({ writablePaths }).success).toBe(valid));
+  ])('writablePaths %j is valid: %s', (writablePaths, valid) =>
+    expect(hsmModule.safeParse({ writablePaths }).success).toBe(valid),
+  );
 });

@@ -8,12 +8,12 @@ import { daemonMounts, type ModulePlan, moduleFile, moduleMounts } from './modul
 
 type Container = Record<string, unknown>;
 
-/** Copies the module, then starts its daemon if it has one. */
+/** Builds the init containers that copy the module and start its daemon, if it has one. */
 export function moduleContainers(environment: Environment, plan: ModulePlan): Container[] {
   return [moduleContainer(environment, plan), ...daemonContainers(environment, plan)];
 }
 
-/** Copies the module out of its image; the sidecar's image knows no vendor. */
+/** Copies the module out of the vendor's image, because the sidecar image contains no vendor code. */
 function moduleContainer(environment: Environment, plan: ModulePlan): Record<string, unknown> {
   return {
     name: 'hsm-module',
@@ -28,9 +28,10 @@ function moduleContainer(environment: Environment, plan: ModulePlan): Record<str
 }
 
 /**
- * A native sidecar, so that Jobs finish. It has its own uid: signing pods share their process namespace, and the gateway's uid could
- * read the PIN through /proc. It has no startup probe: geth must not wait for an HSM, and the gateway retries.
- * Its log is not copied into status: it sees PINs, and we do not know what it prints.
+ * Builds the HSM daemon as a native sidecar, so that Jobs can finish. It has its own UID, because signing pods share a
+ * process namespace and the gateway's UID could read the PIN through /proc. It has no startup probe: geth must not wait
+ * for an HSM, and the gateway retries. Its log is not copied into the status, because the daemon handles PINs and might
+ * print them.
  */
 function daemonContainers(environment: Environment, plan: ModulePlan): Container[] {
   const { daemon } = plan;
@@ -53,7 +54,10 @@ function daemonContainers(environment: Environment, plan: ModulePlan): Container
   ];
 }
 
-/** For a Job that uses the module once: each retry is a new pod, which would race its daemon again, so it waits for the daemon. */
+/**
+ * Builds the init containers of a Job that uses the module once. The Job waits for the daemon, because each retry is a
+ * new pod that would race it again.
+ */
 export function jobInitContainers(environment: Environment, plan: ModulePlan, sidecarImage: string): Container[] {
   const wait = {
     name: 'hsm-wait',

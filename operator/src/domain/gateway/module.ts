@@ -1,4 +1,4 @@
-/** The PKCS#11 module of a signer, as the pods need it that load it: the token Job's, and those that sign. */
+/** A signer's PKCS#11 module, as needed by the token Job and the signing pods. */
 import { basename } from 'node:path';
 import { DEFAULT_CONFIG_PATH } from '@quorum-operator/common/api/hsm-module.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -12,21 +12,21 @@ export interface ModulePlan extends ModuleSettings {
   readonly image: string;
 }
 
-/** All but the image. */
+/** Module settings without the image. */
 export interface ModuleSettings {
-  /** Path in the image. */
+  /** Path of the module in its image. */
   readonly path: string;
-  /** Files of the image that the module loads. */
+  /** Other files in the image that the module loads. */
   readonly libraries: readonly string[];
   /** Names of a ConfigMap and a Secret whose files the module reads. */
   readonly configMap?: string | undefined;
   readonly secret?: string | undefined;
-  /** Where those files are mounted, unless at the default path. */
+  /** Mount path of those files, if not the default. */
   readonly configPath?: string | undefined;
   /** Empty directories that the module and the daemon share. */
   readonly writablePaths?: readonly string[] | undefined;
   readonly daemon?: HsmSigner['spec']['module']['daemon'];
-  /** What the module reads from the environment of its process. */
+  /** Environment variables for the process that loads the module. */
   readonly environment: Readonly<Record<string, string>>;
   readonly egress: readonly PolicyRule[];
   readonly softhsm: boolean;
@@ -34,16 +34,18 @@ export interface ModuleSettings {
   readonly signTimeoutMs: number;
 }
 
-/** Where containers find it. */
+/** Mount paths of the module and its configuration. */
 export const modulePaths = {
   module: '/etc/quorum/hsm',
   config: DEFAULT_CONFIG_PATH,
 } as const;
 
-/** Sessions unless told: SoftHSM computes on the node's own cores, a device takes as many requests as its wire is long. */
+/**
+ * Default session counts. SoftHSM is limited by the host's cores. A device needs more sessions to hide network latency.
+ */
 const SESSIONS = { softhsm: 8, device: 64 } as const;
 
-/** @throws Error when no image is named and there is no default */
+/** @throws Error if the spec names no image and there is no default */
 export function modulePlan(signer: HsmSigner, defaultImage: string | undefined): ModulePlan {
   const { module } = signer.spec;
   const image = module.image ?? defaultImage;
@@ -68,7 +70,7 @@ export function moduleSettings(signer: HsmSigner): ModuleSettings {
     writablePaths: module.writablePaths,
     daemon: module.daemon,
     environment: {
-      // beside the module, where no loader looks by itself
+      // The libraries are next to the module, where the loader does not search by default.
       ...(module.libraries.length > 0 ? { LD_LIBRARY_PATH: modulePaths.module } : {}),
       ...(module.workingDir ? { [HSM_WORKING_DIR]: module.workingDir } : {}),
       ...Object.fromEntries(module.environment.map(({ name, value }) => [name, value])),
@@ -80,7 +82,7 @@ export function moduleSettings(signer: HsmSigner): ModuleSettings {
   };
 }
 
-/** Path of the module in containers that have it. */
+/** Path of the copied module inside a container. */
 export function moduleFile({ path }: Pick<ModulePlan, 'path'>): string {
   return `${modulePaths.module}/${basename(path)}`;
 }
@@ -135,7 +137,10 @@ export function daemonProcesses(plan: ModuleSettings | undefined): { container: 
   return plan?.daemon ? [{ container: HSM_DAEMON, uid: uids.hsmDaemon }] : [];
 }
 
-/** SoftHSM keeps its token in files, which travel packed in a Secret; any other module talks to a device. */
+/**
+ * Whether the module is SoftHSM, whose token files are stored as an archive in a Secret. Any other module uses a
+ * device.
+ */
 export function isSoftHsm(signer: HsmSigner): boolean {
   return signer.spec.module.path.includes('softhsm');
 }

@@ -7,10 +7,13 @@ import { stableJson } from '../workload/hash.ts';
 import { manifest } from '../workload/manifest.ts';
 import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 
-/** Key of the list of the organization's other doors. */
+/** ConfigMap key that lists the organization's other gateways. */
 export const DOORS_KEY = 'doors.json';
 
-/** `doors.json`: the organization's other doors, which the node's own turns to when geth is down or behind. */
+/**
+ * Renders `doors.json`: the organization's other gateways, which a gateway fails over to when its geth is down or
+ * behind.
+ */
 export function doorsJson(doors: readonly OtherDoor[]): string {
   const sorted = [...doors].sort((a, b) => (a.name < b.name ? -1 : 1));
   return stableJson({
@@ -18,10 +21,12 @@ export function doorsJson(doors: readonly OtherDoor[]): string {
   });
 }
 
-/** Key of the list of who is who, for the door's events and metrics. */
+/** ConfigMap key that identifies the members, for the gateway's events and metrics. */
 export const MEMBERS_KEY = 'members.json';
 
-/** `members.json`: the network's nodes by public key and address, as the door's ledger names them. */
+/**
+ * Renders `members.json`: the network's nodes by public key and address, which the ledger observer uses to name them.
+ */
 export function membersJson(directory: MemberDirectory): string {
   const known = membersOf.get(directory);
   if (known !== undefined) return known;
@@ -33,12 +38,12 @@ export function membersJson(directory: MemberDirectory): string {
   return text;
 }
 
-/** The same for all nodes of a network; a directory is never changed. */
+/** Cache by directory. A directory is immutable and shared by all nodes of a network. */
 const membersOf = new WeakMap<MemberDirectory, string>();
 
 /**
- * ConfigMap `<node>-peers`, mounted as a directory so that geth sees a changed list of allowed peers, and the door one of other doors,
- * without a restart: a node that comes or goes must not restart its neighbours.
+ * Builds ConfigMap `<node>-peers`. It is mounted as a directory, so that geth and the gateway see changed peer lists
+ * without a restart. Adding or removing a node must not restart the others.
  */
 export function peersConfigMap(
   frame: NodeFrame,

@@ -1,4 +1,4 @@
-/** The signer settings of a gateway, in a node pod or in a Deployment of its own. */
+/** The signer settings of a gateway, in a node pod or in its own Deployment. */
 
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
@@ -13,12 +13,12 @@ export const DATABASE = 'signer';
 
 export const DATABASE_USER = 'signer';
 
-/** Where keys of transaction managers are opened: `doors` in the configuration of `tessera-keys`. */
+/** URL at which Tessera keys are unsealed. It is the `doors` setting of `tessera-keys`. */
 export function keyOpeningUrl(signer: string, namespace: string): string {
   return `https://${objectNames.signerOps(signer)}.${namespace}.svc:${ports.ops}`;
 }
 
-/** Where the signer's database is; undefined where it is embedded. */
+/** Returns the NetworkPolicy peers and port of the signer's database, or undefined if it is embedded. */
 export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: number } | undefined {
   const { provision, postgres } = signer.spec.database;
   if (provision) {
@@ -28,7 +28,7 @@ export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: 
   return postgres && { peers: databasePeers({ postgres }), port: postgres.port };
 }
 
-/** What a door signs with. @throws Error while the signer has no token */
+/** Builds a gateway's signing settings. @throws Error if the signer has no token yet */
 export function doorSigner(signer: HsmSigner): DoorSigner {
   const { token, accounts } = signer.status ?? {};
   if (!token || !accounts) throw new Error(`HsmSigner ${signer.metadata.name} has no token yet`);
@@ -77,8 +77,8 @@ function signerDatabase(signer: HsmSigner): SignerDatabase {
 }
 
 /**
- * What a pod that signs needs beyond its door's configuration.
- * @param claim of the volume for an embedded database
+ * Collects the Secrets, ConfigMaps and volumes that a signing pod mounts.
+ * @param claim the PVC of an embedded database
  */
 export function signerVolumesFor(
   signer: HsmSigner,

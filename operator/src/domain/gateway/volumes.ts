@@ -15,19 +15,18 @@ interface DatabasePassword {
   readonly fingerprintKeySecret: string;
 }
 
-/** What the pod needs of the signer beyond the door's configuration. */
+/** The objects that a signing pod mounts, besides the gateway's configuration. */
 export interface SignerVolumes {
   readonly module: ModulePlan;
   readonly tokenSecret: string;
   readonly pinSecret: string;
-  /** ConfigMap with the policies of the signer. */
   readonly policiesConfigMap: string;
   /** Secret with the database's client certificate; absent with a password or the embedded database. */
   readonly databaseTlsSecret?: string | undefined;
   readonly databasePassword?: DatabasePassword | undefined;
-  /** ConfigMap and key with the authority of the database's server, where it is not the organization's. */
+  /** ConfigMap and key with the database server's CA, if it is not the organization's. */
   readonly databaseCa?: { readonly name: string; readonly key: string } | undefined;
-  /** Claim of the volume of an embedded database. */
+  /** PVC of an embedded database. */
   readonly embeddedDatabaseClaim?: string | undefined;
 }
 
@@ -57,9 +56,9 @@ export function signerMounts(signer: SignerVolumes): VolumeMount[] {
 export function signerVolumes(signer: SignerVolumes): Record<string, unknown>[] {
   return [
     ...moduleVolumes(signer.module),
-    // the account token's PIN is nobody's but the users'
+    // Only the service PIN is mounted. The account PIN is available only through a user's password.
     secret('hsm-pin', signer.pinSecret, ['service-pin']),
-    // not there yet, or taken away: the node runs, and its door signs nothing
+    // Optional: without the ConfigMap the node still runs, and its gateway signs nothing.
     { name: 'policies', configMap: { name: signer.policiesConfigMap, defaultMode: 0o444, optional: true } },
     ...(signer.module.softhsm
       ? [secret('hsm-token', signer.tokenSecret), { name: 'softhsm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }]
@@ -98,7 +97,7 @@ export function configMap(name: string, configMapName: string): Record<string, u
 export const issuersMount: VolumeMount = { name: 'issuers', mountPath: doorPaths.issuers, readOnly: true };
 export const issuersVariable = { name: ISSUERS_FILE_VARIABLE, value: `${doorPaths.issuers}/${ISSUERS_KEY}` };
 
-/** Optional, so that a validator never waits for it. Until it exists the gateway accepts no token. */
+/** The Secret is optional, so that a validator never waits for it. Until it exists, the gateway accepts no token. */
 export function issuersVolume(gateway: string): Record<string, unknown> {
   const secretName = objectNames.issuers(gateway);
   return { name: issuersMount.name, secret: { secretName, defaultMode: SECRET_MODE, optional: true } };

@@ -39,7 +39,7 @@ afterAll(async () => {
   await client.close();
 });
 
-it('each organization lets the pods of one namespace reach the ops port, and nothing else', async () => {
+it('each organization allows only the monitoring namespace to reach the ops port', async () => {
   for (const organization of ['alpha', 'bravo']) {
     const key = { namespace: `${name}-${organization}`, name: 'allow-monitoring' };
     await eventually(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the policy is there');
@@ -54,7 +54,7 @@ it('each organization lets the pods of one namespace reach the ops port, and not
   }
 });
 
-it('Prometheus has a certificate that doors of every organization take, for monitoring and no more, and knows their authorities', async () => {
+it('Prometheus gets a monitoring certificate that every organization accepts, and all of their CAs', async () => {
   const where = { namespace: operatorNamespace };
   await eventually(async () => {
     const bundle = await client.get(CONFIGMAPS, { ...where, name: MONITORING_CA });

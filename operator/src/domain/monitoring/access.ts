@@ -1,4 +1,4 @@
-/** What Prometheus needs to scrape the ops ports: a certificate of its own, and whom to believe. */
+/** The client certificate and CA bundle that Prometheus needs to scrape the ops ports. */
 
 import { certificateUri, labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -11,7 +11,7 @@ import { manifest } from '../workload/manifest.ts';
 
 /** Secret with the client certificate (tls.crt, tls.key), in the operator's namespace. */
 export const MONITORING_SECRET = 'quorum-operator-monitoring-tls';
-/** ConfigMap with the authorities of all organizations hosted here (ca.crt), beside it. */
+/** ConfigMap with the CAs of all hosted organizations (ca.crt), in the operator's namespace. */
 export const MONITORING_CA = 'quorum-operator-monitoring-ca';
 
 export interface MonitoringDeps extends CertificateDeps {
@@ -22,10 +22,16 @@ export interface MonitoringDeps extends CertificateDeps {
   };
 }
 
-/** Role `monitoring`, by the operator's authority: every door of this cluster takes it, and gives it metrics, status and evidence. */
+/**
+ * URI of role `monitoring`, issued by the operator's CA. Every gateway in the cluster grants it metrics, status and
+ * evidence.
+ */
 export const MONITORING_URI = certificateUri('operator', 'operator', 'monitoring', 'prometheus');
 
-/** Keeps both as they must be; does nothing while no namespace is named from which is scraped. Call it after the operator's authority is ensured. */
+/**
+ * Reconciles the monitoring Secret and ConfigMap, if a monitoring namespace is configured. Call it after the operator's
+ * CA exists.
+ */
 export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void> {
   const { namespace, monitoringNamespace } = deps.config;
   if (monitoringNamespace === undefined) return;

@@ -10,7 +10,7 @@ const node = (status: string, reason: string) => ({
   status: { conditions: [{ type: 'Ready', status, reason, message: '', lastTransitionTime: '' }] },
 });
 
-test('a condition is one series, and the one it was before is gone', async () => {
+test('exports one series per condition and drops the previous one', async () => {
   const registry = new Registry();
   let resources = [node('True', 'Serving')];
   resourceMetrics(registry, { resources: () => resources as never, pods: () => [] });
@@ -23,7 +23,7 @@ test('a condition is one series, and the one it was before is gone', async () =>
   expect(await series()).toEqual([`quorum_condition{${labels},reason="NotObserved"} -1`]);
 });
 
-test('containers that did not end by their own will, and when; attestations, to the end of their last day', async () => {
+test('exports failed container exits, and attestation expiry at the end of the last day', async () => {
   const registry = new Registry();
   const pod = {
     apiVersion: 'v1',
@@ -69,7 +69,7 @@ test('containers that did not end by their own will, and when; attestations, to 
   expect(text).toContain('quorum_consortium_request_timeout_seconds{consortium="demo"} 30');
 });
 
-test('what "no block for long" means on an imported chain is told by its genesis', async () => {
+test("derives an imported chain's timeouts from its genesis", async () => {
   const registry = new Registry();
   const times = { block: 0, blockPeriodSeconds: 5, emptyBlockPeriodSeconds: 60, requestTimeoutSeconds: 20 };
   const consortium = {

@@ -1,4 +1,4 @@
-/** What resources and their pods say, as metrics for alerts and dashboards: no other component has to read custom resources for that. */
+/** Exports the state of resources and their pods as metrics, so that alerts and dashboards need no other exporter. */
 
 import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
@@ -9,9 +9,9 @@ import { timingInForce } from '../consensus/timing-in-force.ts';
 import { attestationEnds } from '../directory/attestations.ts';
 
 export interface ResourceSources {
-  /** All four kinds. */
+  /** Custom resources of all kinds. */
   resources(): readonly KubeObject[];
-  /** Pods of organizations' namespaces. */
+  /** Pods in the organizations' namespaces. */
   pods(): readonly KubeObject[];
 }
 
@@ -46,8 +46,8 @@ interface Termination {
 const value = { True: 1, False: 0, Unknown: -1 } as const;
 
 /**
- * `quorum_condition`: one series for each condition that a resource has now. `quorum_container_failed_timestamp_seconds`: containers whose
- * last end was none of their own will. `quorum_attestation_not_after_seconds`: when each attestation and document of a Consortium ends.
+ * Registers gauges for the conditions of resources, failed container exits, the expiry of attestations and documents,
+ * and each chain's timeouts.
  */
 export function resourceMetrics(registry: Registry, { resources, pods }: ResourceSources): void {
   const registers = [registry];
@@ -140,7 +140,10 @@ function who({ kind, metadata, spec }: WithStatus): Record<string, string> {
   };
 }
 
-/** 143 is the answer to SIGTERM of a program that does not handle it; geth does and ends with 0. */
+/**
+ * Lists the containers whose last exit code was not 0. A program that does not handle SIGTERM exits with 143, but geth
+ * handles it and exits with 0.
+ */
 function failures({ status }: PodStatus): { container: string; exitCode: number; seconds: number }[] {
   const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   return all.flatMap(({ name, state, lastState }) => {

@@ -1,11 +1,14 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 
-/** On pods whose main process reads certificates at its start only: SHA-256 of the certificate that it shows. */
+/** Annotation on pods whose main process reads certificates only at startup: the SHA-256 of its certificate. */
 export const CERTIFICATE_ANNOTATION = `${GROUP}/certificate-sha256`;
-/** On the same pods: what it trusts, see EnsuredCertificate.trusts. */
+/** Annotation on the same pods: the CAs that the process trusts. See `EnsuredCertificate.trusts`. */
 export const TRUSTS_ANNOTATION = `${GROUP}/trusts`;
 /** On ConfigMap `members-ca`: a JSON object that maps each organization to its CAs, in the format of TRUSTS_ANNOTATION. */
 export const MEMBER_CAS_ANNOTATION = `${GROUP}/member-cas`;
 
-/** Certificate (and Secret) by which the operator learns whom an issuer's certificates are verified by. It opens nothing. */
+/**
+ * Name of the Certificate and Secret from which the operator learns a cert-manager issuer's CA. The certificate grants
+ * no access.
+ */
 export const PROBE = 'organization-ca-probe';

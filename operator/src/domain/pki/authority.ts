@@ -5,47 +5,47 @@ import { backdated, needsBackdating } from './backdate.ts';
 import { certificatesOf, inspect } from './inspect.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
 
-/** A person asks for a new authority by any new value of this annotation on the authority's Secret. */
+/** Annotation on a CA's Secret. Any new value requests a rotation. */
 export const ROTATE_ANNOTATION = `${GROUP}/rotate`;
-/** The value of the request that was followed last. */
+/** The value of the last rotation request that was handled. */
 const ROTATED_ANNOTATION = `${GROUP}/rotated`;
-/** Since when everybody here trusts the new authority, RFC 3339. */
+/** Time since which everything in this cluster trusts the new CA, RFC 3339. */
 const TRUSTED_ANNOTATION = `${GROUP}/trusted-since`;
-/** Since when no certificate of the old authority is in use, RFC 3339. */
+/** Time since which no certificate of the old CA is in use, RFC 3339. */
 const UNUSED_ANNOTATION = `${GROUP}/unused-since`;
 
-/** Keys of the Secret beside `tls.crt` and `tls.key`, which are those of the authority that issues. */
+/** Secret keys used during a rotation. `tls.crt` and `tls.key` always hold the issuing CA. */
 const NEXT_CERTIFICATE = 'next.crt';
 const NEXT_KEY = 'next.key';
 const PREVIOUS_CERTIFICATE = 'previous.crt';
 
-/** How far the change of an authority is; all of it is read from the authority's Secret. Certificates only, no key. */
+/** Progress of a CA rotation, read from the CA's Secret. Contains certificates and no private key. */
 export interface AuthorityState {
-  /** Resource version of the Secret: a change rests on it. */
+  /** Resource version of the Secret, for optimistic concurrency. */
   readonly version?: string | undefined;
-  /** PEM of the authority that issues. */
+  /** PEM of the issuing CA. */
   readonly current: string;
-  /** PEM of the one that will issue as soon as everybody trusts it. */
+  /** PEM of the CA that will issue once it is trusted everywhere. */
   readonly next?: string | undefined;
-  /** PEM of the one that issued before and is trusted until nothing of it is in use. */
+  /** PEM of the former CA, which stays trusted until none of its certificates is in use. */
   readonly previous?: string | undefined;
   readonly trustedSince?: Date | undefined;
   readonly unusedSince?: Date | undefined;
-  /** What a person asks for, and what was done last. */
+  /** The user's rotation request. `handled` is the last one that was acted on. */
   readonly request?: string | undefined;
   readonly handled?: string | undefined;
 }
 
-/** An authority as leaves need it: what signs them, and what everybody trusts. */
+/** A CA that signs leaf certificates, with the bundle that their holders must trust. */
 export interface IssuingAuthority extends Authority {
-  /** PEM of all that is to be trusted, the issuing one first. Default: the issuing one alone. */
+  /** PEM of all trusted CAs, with the issuing CA first. Defaults to the issuing CA alone. */
   readonly bundle?: string | undefined;
 }
 
 /**
- * Reads an authority's Secret.
- * @returns undefined when `tls.crt` or `tls.key` are missing
- * @throws Error when what is there cannot be used; quotes no key
+ * Reads a CA's Secret.
+ * @returns undefined if `tls.crt` or `tls.key` is missing
+ * @throws Error if the content is unusable; the message quotes no key
  */
 export function authorityState(secret: KubeObject): AuthorityState | undefined {
   const pair = tlsPair(secret);
@@ -72,26 +72,26 @@ export function authorityState(secret: KubeObject): AuthorityState | undefined {
   };
 }
 
-/** What is to be trusted, the issuing one first. */
+/** Returns the CAs to trust, with the issuing CA first. */
 export function trustBundle(state: Pick<AuthorityState, 'current' | 'next' | 'previous'>): string {
   return bundle([state.current, state.next ?? '', state.previous ?? '']);
 }
 
-/** The same in an order that does not change when the new authority begins to issue: oldest first. */
+/** Returns the CAs to trust, oldest first, so that the order does not change when the new CA starts issuing. */
 export function stableTrustBundle(state: Pick<AuthorityState, 'current' | 'next' | 'previous'>): string {
   const all = certificatesOf(trustBundle(state));
-  // One alone is not looked into.
+  // A single certificate needs no parsing.
   if (all.length < 2) return all.join('');
   const begins = (pem: string) => inspect(pem).notBefore.getTime();
   return all.sort((a, b) => begins(a) - begins(b) || (a < b ? -1 : 1)).join('');
 }
 
-/** One bundle of several PEM texts: each certificate once, in the order given. */
+/** Concatenates PEM texts in order, without duplicate certificates. */
 export function bundle(pems: readonly string[]): string {
   return [...new Set(pems.flatMap(certificatesOf))].join('');
 }
 
-/** The issuing authority of a Secret with the bundle to trust. */
+/** Reads the issuing CA and the trust bundle from a Secret. */
 export function issuingAuthority(secret: KubeObject | undefined): IssuingAuthority | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
@@ -99,7 +99,7 @@ export function issuingAuthority(secret: KubeObject | undefined): IssuingAuthori
   return { ...pair, bundle: trustBundle({ current: pair.certificatePem, next, previous }) };
 }
 
-/** A change of the authority's Secret, as a JSON merge patch; each is one step that is done wholly or not at all. */
+/** One atomic step of a rotation, applied to the CA's Secret as a JSON merge patch. */
 export type AuthorityChange =
   | { readonly kind: 'begin'; readonly authority: Authority }
   | { readonly kind: 'backdate'; readonly at: Date }
@@ -108,7 +108,7 @@ export type AuthorityChange =
   | { readonly kind: 'markUnused'; readonly at: Date | undefined }
   | { readonly kind: 'finish' };
 
-/** The patch of a change. It holds the resource version that it rests on, so that of two writers one fails. */
+/** Builds the patch for a step. It includes the resource version, so that one of two concurrent writers fails. */
 export function authorityPatch(secret: KubeObject, change: AuthorityChange): object {
   const { resourceVersion, annotations = {} } = secret.metadata;
   const patch = (values: { [name: string]: string | null }, data?: Record<string, string | null>) => ({
@@ -129,7 +129,7 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
     case 'markTrusted':
       return patch({ [TRUSTED_ANNOTATION]: change.at ? seconds(change.at) : null });
     case 'switch':
-      // The old key goes in the same moment: what it signed is verified by its certificate alone.
+      // The old key is dropped in the same write. Verifying what it signed needs only its certificate.
       return patch(
         { [TRUSTED_ANNOTATION]: null },
         {
@@ -147,7 +147,7 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
   }
 }
 
-/** The CA certificates of a Secret that are not yet valid, corrected, by their key in the Secret. */
+/** Backdates the Secret's CA certificates that are not yet valid. Returns them by Secret key. */
 function backdatedCertificates(secret: KubeObject, now: Date): Record<string, string> {
   const pairs = [
     ['tls.crt', 'tls.key'],

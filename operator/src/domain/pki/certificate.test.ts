@@ -18,7 +18,7 @@ import { secretData, secretText, tlsPair } from './secrets.ts';
 const start = new Date('2026-03-01T00:00:00Z');
 const day = 86_400_000;
 
-/** Secrets in memory, by the interface of client and applier; counts writes. */
+/** In-memory Secrets behind the client and applier interfaces. Counts writes. */
 class Secrets implements OperatorAuthorityDeps {
   readonly objects = new Map<string, KubeObject>();
   readonly configMaps = new Map<string, KubeObject>();
@@ -93,7 +93,7 @@ beforeEach(async () => {
 });
 
 describe('ensureCertificate', () => {
-  it('issues what is missing, once', async () => {
+  it('issues a missing certificate once', async () => {
     const first = await ensureCertificate(secrets, request);
     expect(first).toMatchObject({ secretName: 'node-tls', notAfter: '2026-05-30T00:00:00Z', renewed: true });
     const secret = secrets.objects.get('ns/node-tls')!;
@@ -108,7 +108,7 @@ describe('ensureCertificate', () => {
     expect(secrets.writes).toBe(1);
   });
 
-  it('replaces one whose key is of another kind than is asked for, once', async () => {
+  it('reissues once when a different key type is requested', async () => {
     await ensureCertificate(secrets, request);
     const rsa = { ...request, keyKind: 'rsa' } as const;
     expect((await ensureCertificate(secrets, rsa)).renewed).toBe(true);
@@ -117,7 +117,7 @@ describe('ensureCertificate', () => {
     expect((await ensureCertificate(secrets, rsa)).renewed).toBe(false);
   });
 
-  it('renews before two thirds of its life, and says when', async () => {
+  it('renews at the reported time, before two thirds of the lifetime', async () => {
     const { renewAt } = await ensureCertificate(secrets, request);
     secrets.time = new Date(renewAt.getTime() - 1000);
     expect((await ensureCertificate(secrets, request)).renewed).toBe(false);
@@ -131,7 +131,7 @@ describe('ensureCertificate', () => {
     ['a DNS name', { dnsNames: ['other.ns.svc'] }],
     ['a URI', { uris: [] }],
     ['an address', { ipAddresses: ['10.0.0.1'] }],
-    ['its usage', { usages: ['client'] }],
+    ['a usage', { usages: ['client'] }],
   ])('issues again when %s changed', async (_, change) => {
     const first = await ensureCertificate(secrets, request);
     const second = await ensureCertificate(secrets, { ...request, ...change });
@@ -139,7 +139,7 @@ describe('ensureCertificate', () => {
     expect(second.fingerprint).not.toBe(first.fingerprint);
   });
 
-  it('issues again when the authority changed or the Secret was damaged', async () => {
+  it('issues again when the CA changed or the Secret was damaged', async () => {
     await ensureCertificate(secrets, request);
     await secrets.authority('demo/alpha');
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
@@ -150,7 +150,7 @@ describe('ensureCertificate', () => {
     expect((await ensureCertificate(secrets, request)).renewed).toBe(false);
   });
 
-  it('follows what is to be trusted without a new certificate', async () => {
+  it('updates the trust bundle without issuing a new certificate', async () => {
     const first = await ensureCertificate(secrets, request);
     const next = await createAuthority({ commonName: 'demo/alpha', unit: 'next', now: start, days: 3650 });
     const authority = secrets.objects.get('ns/organization-ca')!;
@@ -164,7 +164,7 @@ describe('ensureCertificate', () => {
     expect(secrets.writes).toBe(2);
   });
 
-  it('issues again once for each new word of the annotation on the owner', async () => {
+  it("issues again once for each new value of the owner's renewal annotation", async () => {
     const owner = (word?: string): KubeObject => ({
       apiVersion: 'quorum-operator.io/v1alpha1',
       kind: 'QuorumNode',
@@ -182,7 +182,7 @@ describe('ensureCertificate', () => {
     ]);
   });
 
-  it('has the life that its owner asks for, where the request fixes none; a shorter life is a new certificate', async () => {
+  it("uses the owner's lifetime unless the request sets one, and reissues when it is shortened", async () => {
     const owner = (life?: string): KubeObject => ({
       apiVersion: 'quorum-operator.io/v1alpha1',
       kind: 'QuorumNode',
@@ -192,7 +192,7 @@ describe('ensureCertificate', () => {
     const short = await ensureCertificate(secrets, { ...request, owner: owner('24h') });
     expect(short).toMatchObject({ renewed: true, notAfter: '2026-03-02T00:00:00Z' });
     expect((await ensureCertificate(secrets, { ...request, owner: owner('24h') })).renewed).toBe(false);
-    // A longer life comes with the next one; a word that is none changes nothing.
+    // A longer lifetime applies from the next renewal. An invalid value is ignored.
     expect((await ensureCertificate(secrets, { ...request, owner: owner('30d') })).renewed).toBe(false);
     const fixed = { ...request, secretName: 'other', days: 365, owner: owner('24h') };
     expect((await ensureCertificate(secrets, fixed)).notAfter).toBe('2027-03-01T00:00:00Z');
@@ -200,7 +200,7 @@ describe('ensureCertificate', () => {
     expect((await ensureCertificate(secrets, invalid)).notAfter).toBe('2026-05-30T00:00:00Z');
   });
 
-  it('names the Secret whose certificate a damaged or expired authority cannot replace; a good one stays', async () => {
+  it('names the Secret that a damaged or expired CA cannot renew, and keeps a valid certificate', async () => {
     const { renewAt } = await ensureCertificate(secrets, request);
     secrets.time = renewAt;
     const authority = secrets.objects.get('ns/organization-ca')!;
@@ -217,7 +217,7 @@ describe('ensureCertificate', () => {
     expect((await ensureCertificate(secrets, request)).renewed).toBe(false);
   });
 
-  it('tells monitoring when it expires', async () => {
+  it('exports the expiry time as a metric, except for backup certificates', async () => {
     await ensureCertificate(secrets, request);
     const registry = new Registry();
     certificateMetrics(registry, {
@@ -230,7 +230,7 @@ describe('ensureCertificate', () => {
     expect(text).toContain(
       'quorum_certificate_not_after_seconds{namespace="operator",name="quorum-operator-ca"} 2082758400',
     );
-    // between two backups it may end, and a backup that is made once never needs it again
+    // A backup's certificate may expire between backups, and a one-off backup never needs it again.
     const { metadata, ...rest } = secrets.objects.get('ns/node-tls')!;
     const ofBackup = { ...metadata, labels: { [labels.component]: 'backup' } };
     secrets.objects.set('ns/node-tls', { ...rest, metadata: ofBackup });
@@ -239,13 +239,13 @@ describe('ensureCertificate', () => {
     expect(await registry.metrics()).not.toContain('node-tls');
   });
 
-  it('waits for an authority that is not there', async () => {
+  it('throws a waiting error while the CA is missing', async () => {
     secrets.objects.clear();
     await expect(ensureCertificate(secrets, request)).rejects.toThrow(AuthorityMissingError);
     await expect(ensureCertificate(secrets, request)).rejects.toThrow('ns/organization-ca');
   });
 
-  it('reads the cache first, and the API server for what the cache lacks', async () => {
+  it('reads from the cache first and falls back to the API server', async () => {
     await ensureCertificate(secrets, request);
     let reads = 0;
     const cache = {
@@ -266,11 +266,11 @@ describe('ensureCertificate', () => {
     expect(reads).toBe(0);
     const empty = { of: () => ({ get: () => undefined }) };
     expect((await ensureCertificate({ ...counted, informers: empty }, request)).renewed).toBe(false);
-    // The ConfigMap that may name an issuer, the authority, the certificate.
+    // The ConfigMap that may name an issuer, the CA's Secret and the certificate's Secret.
     expect(reads).toBe(3);
   });
 
-  it('keeps a certificate that nobody asks for any more as good as the others, and makes none', async () => {
+  it('keepCertificate renews an existing certificate of the owner and never creates one', async () => {
     const informers = {
       of: <T extends KubeObject>() => ({ get: (key: Key) => secrets.objects.get(keyString(key)) as T | undefined }),
     };
@@ -294,7 +294,7 @@ describe('ensureCertificate', () => {
     expect(await keepCertificate(deps, { ...unnamed, owner: other })).toBeUndefined();
   });
 
-  it('asks nothing about a certificate that the filled caches lack, and keeps one that is there all the same', async () => {
+  it('creates a certificate without reads when the cache has synced, and keeps one that already exists', async () => {
     let reads = 0;
     const lagging = {
       isFollowing: () => true,
@@ -324,8 +324,8 @@ describe('ensureCertificate', () => {
   });
 });
 
-describe('ensureOperatorAuthority', () => {
-  it('makes authority and client certificate once, in the namespace of the operator', async () => {
+describe("the operator's CA", () => {
+  it("is created once with a client certificate in the operator's namespace", async () => {
     const first = await ensureOperatorAuthority(secrets);
     expect(secrets.writes).toBe(2);
     const client = tlsPair(secrets.objects.get('operator/quorum-operator-client-tls'))!;
@@ -337,7 +337,7 @@ describe('ensureOperatorAuthority', () => {
     expect(first.renewAt).toEqual(first.client.renewAt);
   });
 
-  it('refuses an authority that is damaged instead of replacing it', async () => {
+  it('is reported and not replaced when it is damaged', async () => {
     await ensureOperatorAuthority(secrets);
     delete secrets.objects.get('operator/quorum-operator-ca')!.data['tls.key'];
     await expect(ensureOperatorAuthority(secrets)).rejects.toThrow('operator/quorum-operator-ca');

@@ -28,16 +28,20 @@ export {
   type EnsuredCertificate,
 } from './request.ts';
 
-/** A certificate may live this much longer than is asked for: it begins before its issue, since clocks differ. */
+/**
+ * A certificate's validity may exceed the requested lifetime by this much, because `notBefore` is backdated for clock
+ * skew.
+ */
 const LIFE_TOLERANCE_MS = 10 * 60_000;
 
 /**
- * Sees to it that a Secret (kubernetes.io/tls: `tls.crt` leaf, `tls.key` PKCS#8, `ca.crt` authorities to trust) holds a good certificate.
+ * Ensures that a kubernetes.io/tls Secret contains a valid certificate: the leaf in `tls.crt`, its PKCS#8 key in
+ * `tls.key` and the trusted CAs in `ca.crt`.
  *
- * It is issued when missing or not yet valid, and again when two thirds of its life are nearly used, its names or usages changed, a shorter life is asked for,
- * another authority issues now, a person asks by annotation of the owner, or what the Secret holds does not belong together. When only the trusted
- * authorities changed, `ca.crt` follows and the leaf stays. Otherwise nothing is written.
- * @throws AuthorityMissingError when the authority's Secret is not there; AuthorityUnusableError, a kind of it, when it issues nothing.
+ * A certificate is issued when it is missing, not yet valid or due for renewal. It is also issued when its names,
+ * usages or CA changed, when a shorter lifetime or a renewal is requested, or when the Secret's contents do not match.
+ * If only the trusted CAs changed, only `ca.crt` is updated. Otherwise nothing is written.
+ * @throws CaMissingError if the CA's Secret is missing, or its subclass CaUnusableError if the CA cannot issue
  */
 export async function ensureCertificate(
   deps: CertificateDeps,
@@ -53,8 +57,9 @@ export async function ensureCertificate(
 }
 
 /**
- * The same for a certificate that the spec asks for no more. Pods that did not restart yet, or go back to what they ran before, still mount it, and a rotation
- * of the authority waits for whatever it issued. It keeps its common name; one that is not there is not made, and what a user brings under its name is his.
+ * Keeps renewing a certificate that the spec no longer needs. Pods that have not restarted or were rolled back still
+ * mount it, and a CA rotation waits for every certificate of the old CA. The common name is kept. Does nothing if the
+ * Secret is missing or the user now supplies one with that name.
  */
 export async function keepCertificate(
   deps: CertificateDeps,
@@ -71,13 +76,13 @@ function commonNameOf(secret: KubeObject): string | undefined {
   try {
     return inspect(secretText(secret, 'tls.crt') ?? '').commonName;
   } catch {
-    return undefined; // damaged: it is issued anew
+    return undefined; // a damaged certificate is reissued
   }
 }
 
 /**
- * A first certificate, without asking whether there is one: a create fails where the cache lagged, and what is there is
- * looked at as ever.
+ * Creates a first certificate without reading the Secret. If the cache lagged and the Secret exists, it is checked as
+ * usual.
  */
 async function first(
   deps: CertificateDeps,
@@ -92,7 +97,7 @@ async function first(
     : renew(deps, request, authority, object);
 }
 
-/** Keeps what the Secret holds, or puts a new certificate there. */
+/** Keeps the Secret's certificate if it is valid, or else issues a new one. */
 async function renew(
   deps: CertificateDeps,
   request: CertificateRequest,
@@ -121,7 +126,7 @@ function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate,
   );
 }
 
-/** Where the certificates of a namespace come from, by what the Consortium's controller left there. */
+/** Finds the CA or cert-manager issuer that the Consortium controller set up for a namespace. */
 async function certificateSource(
   deps: Pick<CertificateDeps, 'client' | 'informers'>,
   { namespace, authorityNamespace = namespace }: CertificateRequest,
@@ -137,7 +142,9 @@ async function certificateSource(
   );
 }
 
-/** A Secret from the cache; one that the cache does not have is asked for, so a cache that lags cannot cause a second issue. */
+/**
+ * Reads a Secret from the cache, or else from the API server, so that a lagging cache cannot cause a second issuance.
+ */
 async function readSecret(
   deps: Pick<CertificateDeps, 'client' | 'informers'>,
   key: Key,
@@ -159,7 +166,7 @@ async function issue(request: CertificateRequest, authority: IssuingAuthority, n
   }
 }
 
-/** The leaf that a Secret holds, unless another one is needed. */
+/** Returns the Secret's leaf, or undefined if it must be reissued. */
 function goodLeaf(
   live: KubeObject | undefined,
   request: CertificateRequest,

@@ -31,10 +31,16 @@ const view = (change: Partial<CertificateView>): CertificateView => ({
 
 describe('condition CertificatesValid', () => {
   it.each<[string, Partial<CertificateView>, string, string, string]>([
-    ['all good', { certificates: [issued('a-tls', 90)] }, 'True', 'CertificatesValid', 'valid'],
-    ['none at all', { certificates: [] }, 'True', 'CertificatesValid', 'no certificates'],
     [
-      'expired, and its authority issues nothing',
+      'is True when all certificates are valid',
+      { certificates: [issued('a-tls', 90)] },
+      'True',
+      'CertificatesValid',
+      'valid',
+    ],
+    ['is True without certificates', { certificates: [] }, 'True', 'CertificatesValid', 'no certificates'],
+    [
+      'is False when a certificate has expired and its CA cannot issue',
       {
         known: [{ name: 'a-tls', notAfter: text(days(-1)), renewAt: text(days(-30)) }],
         problem: 'Secret demo-alpha/a-tls needs a new certificate, but the authority is gone',
@@ -44,35 +50,35 @@ describe('condition CertificatesValid', () => {
       `demo-alpha/a-tls.*${text(days(-1))}.*the authority is gone`,
     ],
     [
-      'one that a user brings has expired',
+      'is False when a user-provided certificate has expired',
       { certificates: [issued('a-tls', 90)], given: [given(-1)] },
       'False',
       'CertificateExpired',
       `demo-alpha/own-tls.*${text(days(-1))}.*user-provided`,
     ],
     [
-      'one that a user brings ends soon',
+      'warns when a user-provided certificate expires soon',
       { given: [given(10)] },
       'True',
       'CertificateExpiring',
       `demo-alpha/own-tls.*${text(days(10))}`,
     ],
     [
-      'one that was due yesterday',
+      'warns when a renewal is overdue',
       { certificates: [issued('a-tls', 20, -1)] },
       'True',
       'CertificateExpiring',
       `demo-alpha/a-tls.*${text(days(20))}.*overdue`,
     ],
     [
-      'one that a user brings is none',
+      'is False when a user-provided certificate is unusable',
       { given: [{ kind: 'unusable', secretName: 'own-tls', message: 'is missing tls.crt or tls.key' }] },
       'False',
       'CertificateInvalid',
       'demo-alpha/own-tls is missing tls.crt or tls.key',
     ],
     [
-      'not issued yet',
+      'is False until the certificate is issued',
       { problem: 'waiting for Secret demo-alpha/organization-ca' },
       'False',
       'CertificateNotReady',
@@ -84,19 +90,19 @@ describe('condition CertificatesValid', () => {
     expect(condition.message).toMatch(new RegExp(message));
   });
 
-  it('tells of a life that cannot be read', () => {
+  it('mentions an invalid lifetime annotation', () => {
     const owner = { metadata: { name: 'a', annotations: { [LIFE_ANNOTATION]: 'long' } } };
     expect(certificatesValid(view({ owner, certificates: [] })).message).toContain('from 5m to 365d');
   });
 
-  it('is looked at again when one that a user brings is near its end, and at its end', () => {
+  it('next changes when a user-provided certificate nears expiry and when it expires', () => {
     expect(nextChange(undefined, now)).toBeUndefined();
     expect(nextChange([given(30)], now)).toEqual(days(9));
     expect(nextChange([given(10)], now)).toEqual(days(10));
     expect(nextChange([given(-1)], now)).toBeUndefined();
   });
 
-  it('leaves one that CloudNativePG makes to its renewal, seven days before the end, and tells when that does not come', () => {
+  it('warns about a CloudNativePG certificate only after its renewal, due seven days before expiry, is missed', () => {
     const renewed = (end: number) => [{ ...given(end), renewed: true }];
     expect(certificatesValid(view({ given: renewed(7) }))).toMatchObject({ reason: 'CertificatesValid' });
     expect(certificatesValid(view({ given: renewed(5) }))).toMatchObject({ reason: 'CertificateExpiring' });
@@ -105,7 +111,7 @@ describe('condition CertificatesValid', () => {
 });
 
 describe('status.certificates', () => {
-  it('has what is issued, with its renewal, and what a user brings, without', () => {
+  it('lists issued certificates with their renewal time, and user-provided ones without', () => {
     expect(certificateStatuses([issued('a-tls', 90)], [], [given(30)])).toEqual({
       certificates: [
         { name: 'a-tls', notAfter: text(days(90)), renewAt: text(days(54)) },
@@ -114,7 +120,7 @@ describe('status.certificates', () => {
     });
   });
 
-  it('keeps what it told while nothing is looked at, but for what a user brings', () => {
+  it('keeps previous entries when nothing was reconciled, but refreshes user-provided ones', () => {
     const known = [
       { name: 'a-tls', notAfter: text(days(90)) },
       { name: 'own-tls', notAfter: text(days(1)) },
@@ -128,7 +134,7 @@ describe('status.certificates', () => {
   });
 });
 
-describe('a certificate that a user brings', () => {
+describe('a user-provided certificate', () => {
   let authority: Authority;
   const secret = (data: Record<string, string>): KubeObject => ({
     apiVersion: 'v1',
@@ -142,7 +148,7 @@ describe('a certificate that a user brings', () => {
     authority = await createAuthority({ commonName: 'own', now, days: 365 });
   });
 
-  it('is read, its end told', async () => {
+  it('is read with its expiry time', async () => {
     const { certificatePem, keyPem } = await issue();
     expect(givenCertificate('own-tls', secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }))).toEqual({
       kind: 'usable',
@@ -151,7 +157,7 @@ describe('a certificate that a user brings', () => {
     });
   });
 
-  it('is known as one that CloudNativePG renews by the owner of its Secret', async () => {
+  it("is recognized as renewed by CloudNativePG from its Secret's owner", async () => {
     const { certificatePem, keyPem } = await issue();
     const own = secret({ 'tls.crt': certificatePem, 'tls.key': keyPem });
     const owner = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'DatabaseRole', name: 'payloads-app', uid: '1' };
@@ -160,12 +166,16 @@ describe('a certificate that a user brings', () => {
   });
 
   it.each<[string, (one: string, other: string) => KubeObject | undefined, string]>([
-    ['is not there', () => undefined, 'exist'],
+    ['is missing', () => undefined, 'exist'],
     ['has no key', (one) => secret({ 'tls.crt': one }), 'missing.*tls.key'],
-    ['is no PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'tls.crt.*PEM certificate'],
-    ['has the key of another', (one, key) => secret({ 'tls.crt': one, 'tls.key': key }), 'tls.key.*match.*tls.crt'],
-    ['has a key that is none', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'tls.key.*PEM key'],
-  ])('that %s is told, without a word of its content', async (_, of, message) => {
+    ['is not PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'tls.crt.*PEM certificate'],
+    [
+      "has another certificate's key",
+      (one, key) => secret({ 'tls.crt': one, 'tls.key': key }),
+      'tls.key.*match.*tls.crt',
+    ],
+    ['has an invalid key', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'tls.key.*PEM key'],
+  ])('that %s is reported without quoting its content', async (_, of, message) => {
     const [{ certificatePem }, { keyPem }] = [await issue(), await issue()];
     const read = givenCertificate('own-tls', of(certificatePem, keyPem));
     expect(read).toMatchObject({ kind: 'unusable', message: expect.stringMatching(message) });

@@ -5,45 +5,44 @@ import { askedLife } from './life.ts';
 import type { EnsuredCertificate } from './request.ts';
 import { type CertificateStatus, certificateEntries } from './status.ts';
 
-/** Reasons of condition CertificatesValid; part of each kind's closed list. */
+/** Reasons of condition CertificatesValid, shared by all kinds. */
 export const certificateReasons = {
-  /** Every certificate is valid. */
   CertificatesValid: 'CertificatesValid',
-  /** Valid still, but nobody replaced it in time. */
+  /** A certificate is still valid, but was not replaced in time. */
   CertificateExpiring: 'CertificateExpiring',
   CertificateExpired: 'CertificateExpired',
-  /** A certificate that a user brings cannot be used. */
+  /** A user-provided certificate is unusable. */
   CertificateInvalid: 'CertificateInvalid',
-  /** The authority, or cert-manager, has not issued it. */
+  /** The CA or cert-manager has not issued a certificate yet. */
   CertificateNotReady: 'CertificateNotReady',
 } as const;
 
 type CertificateReason = (typeof certificateReasons)[keyof typeof certificateReasons];
 
-/** What is known of the certificates of a QuorumNode, TesseraNode or HsmSigner. */
+/** State of the certificates of a QuorumNode, TesseraNode or HsmSigner. */
 export interface CertificateView {
   readonly owner: Pick<KubeObject, 'metadata'>;
   readonly now: Date;
-  /** As they were seen to in this reconcile; undefined when they were not, or could not be. */
+  /** The certificates ensured in this reconcile. Undefined if that step was skipped or failed. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Those that a user brings. */
+  /** User-provided certificates. */
   readonly given?: readonly GivenCertificate[] | undefined;
-  /** What the status told before. */
+  /** The previous `status.certificates`. */
   readonly known?: readonly CertificateStatus[] | undefined;
-  /** Why they could not be seen to. */
+  /** Why the certificates could not be ensured. */
   readonly problem?: string | undefined;
 }
 
-/** A certificate that is due by age is replaced within minutes; after this time something stands in the way. */
+/** Renewal normally takes minutes. After this delay, something is blocking it. */
 const OVERDUE_MS = 6 * 3_600_000;
 const DAY_MS = 86_400_000;
 
-/** How long before the end of a certificate people are told who bring it; CloudNativePG renews its own seven days before. */
+/** Warning period before a user-provided certificate expires. CloudNativePG renews its own seven days before expiry. */
 function warningMs(given: GivenCertificate | undefined): number {
   return given?.kind === 'usable' && given.renewed ? 6 * DAY_MS : 21 * DAY_MS;
 }
 
-/** Condition CertificatesValid: what is wrong first, by the name of its Secret. */
+/** Computes condition CertificatesValid. The message names the Secrets with the most serious problem. */
 export function certificatesValid(view: CertificateView): Omit<NewCondition, 'observedGeneration'> {
   const { problem, given = [] } = view;
   const broken = given.flatMap((one) =>
@@ -71,7 +70,7 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
   );
 }
 
-/** When the condition changes by time alone: look again then. Undefined while nothing of a user's can end. */
+/** Returns the next time at which a user-provided certificate changes the condition, if any. */
 export function nextChange(given: readonly GivenCertificate[] | undefined, now: Date): Date | undefined {
   const times = (given ?? [])
     .flatMap((one) => (one.kind === 'usable' ? [one.notAfter.getTime() - warningMs(one), one.notAfter.getTime()] : []))

@@ -36,7 +36,7 @@ const secretOf = (data: Record<string, string>): KubeObject => ({
 const decide = (state: RotationView['state']) =>
   decideRotation({ state, now, spreadMs: 600_000, untrusting: [], holding: [], awaited: [] });
 
-/** Secrets in memory, by name. */
+/** Fakes controller dependencies with in-memory Secrets. */
 function cluster(time: Date) {
   const secrets = new Map<string, KubeObject>();
   const put = async (_: ResourceType, object: KubeObject) => {
@@ -81,7 +81,7 @@ async function handshake(leaf: Authority, ca: string): Promise<string> {
   return result;
 }
 
-describe('once the clock is right again', () => {
+describe('after a fast clock is corrected', () => {
   it("the operator's CA and client certificate are valid after one reconcile, and then left alone", async () => {
     const deps = cluster(fast);
     await ensureOperatorAuthority(deps as never);

@@ -4,19 +4,19 @@ import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { tlsPair } from './secrets.ts';
 
-/** A certificate in a Secret that a user brings; the operator neither issues nor replaces it. Never the key. */
+/** A certificate from a user's Secret, without its key. The operator neither issues nor replaces it. */
 export type GivenCertificate =
   | {
       readonly kind: 'usable';
       readonly secretName: string;
       readonly notAfter: Date;
-      /** CloudNativePG made it, and renews it by age. */
+      /** CloudNativePG created the certificate and renews it. */
       readonly renewed?: boolean;
     }
   | { readonly kind: 'unusable'; readonly secretName: string; readonly message: string };
 
 /**
- * Reads the certificate of a user's Secret. The message of an unusable one quotes nothing of the Secret.
+ * Reads the certificate in a user's Secret. Error messages never quote the Secret.
  * @param now if given, a certificate that is not yet valid is unusable
  */
 export function givenCertificate(secretName: string, secret: KubeObject | undefined, now?: Date): GivenCertificate {
@@ -40,7 +40,7 @@ function isOfCloudNativePg({ metadata }: KubeObject): boolean {
   return metadata.ownerReferences?.some(({ apiVersion }) => apiVersion.startsWith('postgresql.cnpg.io/')) === true;
 }
 
-/** The validity period of the pair, or what is wrong with it. */
+/** Returns the validity period of a certificate and key pair, or a description of its problem. */
 const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string => {
   const [certificatePem, keyPem] = JSON.parse(texts) as [string, string];
   let certificate: X509Certificate;
@@ -53,7 +53,7 @@ const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string =
     if (certificate.checkPrivateKey(createPrivateKey(keyPem)))
       return { notBefore: certificate.validFromDate, notAfter: certificate.validToDate };
   } catch {
-    // Told as one that does not belong.
+    // An unreadable key gets the same message as a mismatched one.
   }
   return 'has a tls.key that is not an unencrypted PEM key or does not match tls.crt';
 });

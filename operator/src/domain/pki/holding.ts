@@ -1,4 +1,4 @@
-/** Which pods still use a certificate of a given CA. */
+/** Finds the Secrets and pods that still use a certificate of a given CA. */
 
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -10,7 +10,10 @@ import { isOfBackup, secretText } from './secrets.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'informers'>;
 
-/** Who still shows a certificate of an authority: certificates in Secrets, and those that a process read at its start and still uses. */
+/**
+ * Lists the Secrets with a certificate from the previous CA, and the pods that still use a certificate they read at
+ * startup.
+ */
 export function holding(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
   const shown = leaves(deps, namespaces);
   const old = shown.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
@@ -32,8 +35,8 @@ export function holding(deps: GatherDeps, previous: string, namespaces: readonly
 }
 
 /**
- * Secrets with a certificate that an authority issued; the authority's own is none. That of a backup counts while its pod runs: a backup that is
- * made once would hold the authority up for ever.
+ * Lists the Secrets with leaf certificates. A backup's certificate counts only while its pod runs, or a one-off backup
+ * would block a rotation forever.
  */
 export function leaves(deps: GatherDeps, namespaces: readonly string[]): KubeObject[] {
   return namespaces

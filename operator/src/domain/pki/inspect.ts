@@ -12,7 +12,7 @@ import {
 } from '@quorum-operator/common/formats/x509.ts';
 import { normalAddress } from '@quorum-operator/common/formats/x509-encode.ts';
 
-/** What a certificate says, without trusting it. */
+/** The fields of a certificate, not verified. */
 export interface CertificateFacts {
   readonly commonName: string;
   /** `CN=…`, parts in the certificate's order, separated by a comma and a space. */
@@ -30,18 +30,18 @@ export interface CertificateFacts {
   readonly keyKind: KeyKind | undefined;
 }
 
-/** Share of a certificate's life after which it is replaced: before two thirds, with room for a retry. */
+/** Fraction of the lifetime after which a certificate is renewed: before two thirds, with room for a retry. */
 const RENEW_AFTER = 0.6;
 
 /**
- * Reads the first certificate of a PEM text. Results are remembered: the same few certificates are looked at in every reconcile.
- * @throws Error when there is none.
+ * Parses the first certificate of a PEM text. Memoized, because every reconcile inspects the same few certificates.
+ * @throws Error if the text contains no certificate
  */
 export const inspect: (pem: string) => CertificateFacts = memoize(readCertificate);
 
 function readCertificate(pem: string): CertificateFacts {
   const certificate = new NodeCertificate(firstCertificate(pem));
-  // Node gives names only as escaped text.
+  // Node.js provides names only as escaped text.
   const decoded = new X509Certificate(new Uint8Array(certificate.raw));
   const alternatives = certificate.subjectAltName ? decoded.getExtension(SubjectAlternativeNameExtension) : null;
   const names = (kind: string): string[] =>
@@ -65,13 +65,11 @@ function readCertificate(pem: string): CertificateFacts {
   };
 }
 
-/** When a certificate is to be replaced. */
 export function renewalTime(certificate: Pick<CertificateFacts, 'notBefore' | 'notAfter'>): Date {
   const [start, end] = [certificate.notBefore.getTime(), certificate.notAfter.getTime()];
   return new Date(start + (end - start) * RENEW_AFTER);
 }
 
-/** A certificate is replaced before two thirds of its life are used. */
 export function needsRenewal(certificate: Pick<CertificateFacts, 'notBefore' | 'notAfter'>, now: Date): boolean {
   return now >= renewalTime(certificate);
 }
@@ -81,7 +79,10 @@ export function secondsUntil(time: Date, now: Date): number {
   return Math.min(86_400, Math.max(1, Math.ceil((time.getTime() - now.getTime()) / 1000)));
 }
 
-/** The certificate says exactly what is wanted: names, addresses, URIs and usages, in any order, and a key of the kind that is asked for. */
+/**
+ * Whether a certificate has exactly the requested names, addresses, URIs and usages, in any order, and the requested
+ * key type.
+ */
 export function saysExactly(facts: CertificateFacts, subject: CertificateSubject): boolean {
   return (
     facts.commonName === subject.commonName &&
@@ -97,14 +98,14 @@ export function saysExactly(facts: CertificateFacts, subject: CertificateSubject
 }
 
 /**
- * True when `authorityPem` (its first certificate) signed the first certificate of `leafPem` and the key belongs to the leaf. Answers are
- * remembered, as those of `inspect` are.
+ * Whether the first certificate of `caPem` signed the first certificate of `leafPem`, and the key matches the leaf.
+ * Memoized.
  */
 export function belongsTogether(leafPem: string, keyPem: string, authorityPem: string): boolean {
   return checkTogether(JSON.stringify([leafPem, keyPem, authorityPem]));
 }
 
-/** A leaf that was issued a moment ago belongs to the authority that issued it: nothing to check. */
+/** Seeds the cache of `isValidPair` with a leaf that was just issued, to skip its verification. */
 export function knowTogether(leafPem: string, keyPem: string, authorityPem: string): void {
   checkTogether.know(JSON.stringify([leafPem, keyPem, authorityPem]), true);
 }
@@ -122,14 +123,14 @@ const checkTogether = memoize((texts) => {
   }
 });
 
-/** The certificates of a PEM text, each on its own with a new line at the end. */
+/** Splits a PEM text into certificates, each with a trailing newline. */
 export function certificatesOf(pem: string): string[] {
   return (pem.match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ?? []).map(
     (block) => `${block}\n`,
   );
 }
 
-/** The first 16 hex digits of the SHA-256 of a certificate: names it where people and annotations speak of it. */
+/** Returns the first 16 hex digits of a certificate's SHA-256, which identify it in messages and annotations. */
 export function shortFingerprint(pem: string): string {
   return createHash('sha256')
     .update(pemBytes(firstCertificate(pem)))
@@ -137,7 +138,7 @@ export function shortFingerprint(pem: string): string {
     .slice(0, 16);
 }
 
-/** True when `authorityPem` (its first certificate) signed the first certificate of `leafPem`. */
+/** Whether the first certificate of `caPem` signed the first certificate of `leafPem`. */
 export function issuedBy(leafPem: string, authorityPem: string): boolean {
   try {
     const leaf = new NodeCertificate(firstCertificate(leafPem));

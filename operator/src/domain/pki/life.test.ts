@@ -9,15 +9,18 @@ it.each([
   ['24h', 1],
   ['30d', 30],
   ['365d', 365],
-])('%s is a life', (text, days) => {
+])('accepts the lifetime %s', (text, days) => {
   expect(asked(text)).toEqual({ kind: 'days', days });
 });
 
-it('without a word certificates have the life of always', () => {
+it('uses the default lifetime when the annotation is missing or empty', () => {
   expect(asked()).toEqual({ kind: 'default' });
   expect(asked('')).toEqual({ kind: 'default' });
 });
 
-it.each(['4m', '366d', '1', 'h', '-1h', '1.5h', '1w', '99999999h'])('%s is refused with what to write', (text) => {
-  expect(asked(text)).toMatchObject({ kind: 'invalid', message: expect.stringContaining('from 5m to 365d') });
-});
+it.each(['4m', '366d', '1', 'h', '-1h', '1.5h', '1w', '99999999h'])(
+  'refuses %s and states the allowed range',
+  (text) => {
+    expect(asked(text)).toMatchObject({ kind: 'invalid', message: expect.stringContaining('from 5m to 365d') });
+  },
+);

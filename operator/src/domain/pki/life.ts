@@ -2,27 +2,27 @@ import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /**
- * On a QuorumNode, TesseraNode or HsmSigner: life of those of its certificates that are read again while their process runs, such as `24h`. A
- * process that reads its certificate at its start only is restarted for each, so those keep their life.
+ * Annotation on a QuorumNode, TesseraNode or HsmSigner: the lifetime of its hot-reloaded certificates, such as `24h`.
+ * It does not apply to certificates that are read only at startup, because each renewal of those restarts the pod.
  */
 export const LIFE_ANNOTATION = `${GROUP}/certificate-life`;
 
-/** Life of a leaf in days where nobody says otherwise. */
+/** Default lifetime of a leaf certificate. */
 const DEFAULT_DAYS = 90;
 
 const DAY_SECONDS = 86_400;
 const UNITS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: DAY_SECONDS };
-/** Shorter ones would end before the kubelet has brought the next into each pod. */
+/** A shorter certificate would expire before the kubelet has synced its successor into each pod. */
 const SHORTEST_SECONDS = 300;
 const LONGEST_SECONDS = 365 * DAY_SECONDS;
 
 export type AskedLife =
   | { readonly kind: 'default' }
   | { readonly kind: 'days'; readonly days: number }
-  /** `message` says what is wrong with the annotation. */
+  /** `message` describes the problem with the annotation. */
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** The life that the owner of certificates asks for by annotation. */
+/** Parses the lifetime annotation of a certificate's owner. */
 export function askedLife(owner: Pick<KubeObject, 'metadata'> | undefined): AskedLife {
   const text = owner?.metadata.annotations?.[LIFE_ANNOTATION];
   if (text === undefined || text === '') return { kind: 'default' };
@@ -33,7 +33,9 @@ export function askedLife(owner: Pick<KubeObject, 'metadata'> | undefined): Aske
   return { kind: 'invalid', message };
 }
 
-/** Life in days of a certificate that is to be issued: what the request fixes, else what its owner asks for, else that of always. */
+/**
+ * Returns a new certificate's lifetime in days: from the request, or else the owner's annotation, or else the default.
+ */
 export function lifeOf({
   days,
   owner,

@@ -7,13 +7,13 @@ import type { CertificateStatus } from './status.ts';
 interface CertificateSources {
   /** Secrets of all organizations' namespaces. */
   secrets(): readonly KubeObject[];
-  /** Certificates whose Secrets are in no cache, as statuses tell of them. */
+  /** Certificates whose Secrets are not cached, taken from resource statuses. */
   others(): readonly (Pick<CertificateStatus, 'name' | 'notAfter'> & { readonly namespace: string })[];
 }
 
-/** Tells monitoring when each certificate expires that the operator sees to: gauge `quorum_certificate_not_after_seconds`. */
+/** Registers `quorum_certificate_not_after_seconds`, the expiry time of each certificate that the operator manages. */
 export function certificateMetrics(registry: Registry, sources: CertificateSources): void {
-  // Parsed once an object; a changed Secret is another object.
+  // Cached by object identity. A changed Secret is a new object.
   const parsed = new WeakMap<KubeObject, number | undefined>();
   const expiry = (secret: KubeObject): number | undefined => {
     if (!parsed.has(secret)) parsed.set(secret, expiryOf(secret));
@@ -43,7 +43,7 @@ function expiryOf(secret: KubeObject): number | undefined {
   try {
     return pem === undefined ? undefined : Math.floor(inspect(pem).notAfter.getTime() / 1000);
   } catch {
-    // Damaged: the controller that needs it says so.
+    // The controller that uses the Secret reports a damaged certificate.
     return undefined;
   }
 }

@@ -17,12 +17,12 @@ import { secretData, secretText } from './secrets.ts';
 const COMMON_NAME = 'quorum-operator CA';
 
 export interface OperatorAuthority {
-  /** PEM of what doors trust beside their organization's, the issuing one first. */
+  /** PEM bundle that gateways trust in addition to their organization's CA, with the issuing CA first. */
   readonly caPem: string;
   readonly caNotAfter: string;
-  /** Certificate by which the operator is known at doors, Secret `quorum-operator-client-tls`. */
+  /** The operator's client certificate for gateways, in Secret `quorum-operator-client-tls`. */
   readonly client: EnsuredCertificate;
-  /** Earliest time at which something here is due. */
+  /** Time of the next renewal or rotation step. */
   readonly renewAt: Date;
 }
 
@@ -34,14 +34,15 @@ export interface OperatorAuthorityDeps extends CertificateDeps {
     | undefined;
 }
 
-/** Seconds until a rotation that waits for somebody is looked at again. */
+/** Requeue delay for a rotation that is waiting on other objects. */
 const LOOK_AGAIN_MS = 30_000;
 
 /**
- * The operator's own authority and client certificate, both in the operator's namespace.
+ * Ensures the operator's CA and client certificate, both in the operator's namespace.
  *
- * The authority is created once and never applied over; it is replaced step by step as those of organizations are, see decideRotation. Should its
- * Secret be deleted, a new one is made: nothing but trust hangs on it, and that follows by ConfigMap `operator-ca` in each organization's namespace.
+ * The CA is created once and never overwritten. It is rotated like an organization's CA (see `decideRotation`). If its
+ * Secret is deleted, a new CA is created: only trust depends on it, and ConfigMap `operator-ca` in each organization's
+ * namespace distributes that.
  */
 export async function ensureOperatorAuthority(deps: OperatorAuthorityDeps): Promise<OperatorAuthority> {
   const { namespace } = deps.config;
@@ -95,12 +96,12 @@ async function rotationView(deps: OperatorAuthorityDeps, state: AuthorityState):
 }
 
 /**
- * ConfigMaps `operator-ca` that lack an authority, in the namespaces of all Consortiums. One that is not in the caches counts: this process may
- * have started a moment ago, or the Consortium is suspended.
+ * Lists the `operator-ca` ConfigMaps that lack a CA, across all Consortiums. A ConfigMap that is not cached counts as
+ * lacking it, because the operator may have just started or the Consortium may be suspended.
  */
 function untrustingConfigMaps({ informers, config }: OperatorAuthorityDeps, pem: string): string[] {
   if (!informers) return [];
-  // Its status tells whose authority a Consortium's doors trust.
+  // A Consortium's status names the operator CA that its gateways trust.
   const own = `${config.namespace}/${objectNames.operatorCaSecret}`;
   const consortiums = informers
     .of<Consortium & KubeObject>(CONSORTIUMS)
@@ -130,6 +131,6 @@ async function createOperatorAuthority(
       data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
     },
   );
-  // Another replica may have been first: then its authority is returned.
+  // If another replica created the Secret first, its CA is returned.
   return (await deps.applier.createOnly(SECRETS, secret, null)).object;
 }

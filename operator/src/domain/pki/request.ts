@@ -7,19 +7,19 @@ import type { InformerView } from '../../runtime/informer.ts';
 import type { IssuingAuthority } from './authority.ts';
 import { type CertificateFacts, certificatesOf, renewalTime, shortFingerprint } from './inspect.ts';
 
-/** Any new value on a QuorumNode, TesseraNode or HsmSigner has its certificates issued anew. */
+/** Annotation on a QuorumNode, TesseraNode or HsmSigner. Any new value reissues its certificates. */
 export const RENEW_ANNOTATION = `${GROUP}/renew-certificates`;
-/** On the certificate's Secret: the value for which it was issued. */
+/** Annotation on a certificate's Secret: the renewal request that it was issued for. */
 export const RENEWED_ANNOTATION = `${GROUP}/renewed-for`;
 
-/** What issuing needs; ControllerDeps has it all. With `informers`, Secrets are read from the cache first. */
+/** The subset of ControllerDeps that issuing needs. With `informers`, Secrets are read from the cache first. */
 export interface CertificateDeps {
   readonly client: Pick<KubeClient, 'get' | 'patch'>;
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
   readonly informers?:
     | {
         of<T extends KubeObject = KubeObject>(type: ResourceType): Pick<InformerView<T>, 'get'>;
-        /** Whether all of a namespace is in the caches. */
+        /** Whether the namespace's caches have synced. */
         isFollowing?(namespace: string): boolean;
       }
     | undefined;
@@ -30,13 +30,13 @@ export interface CertificateRequest extends CertificateSubject {
   readonly namespace: string;
   readonly secretName: string;
   readonly labels: Record<string, string>;
-  /** Object whose deletion takes the Secret along. A certificate is no identity to keep: a new one is issued when needed. */
+  /** Owner of the Secret, for garbage collection. Unlike a key, a certificate can always be reissued. */
   readonly owner?: KubeObject | undefined;
-  /** Where Secret `organization-ca` is, when not in `namespace`: transaction managers may have a namespace of their own. */
+  /** Namespace of Secret `organization-ca`, if it differs from `namespace`, as for a Tessera in its own namespace. */
   readonly authorityNamespace?: string | undefined;
-  /** Default: the organization's own, Secret `organization-ca` of the same namespace, or its cert-manager issuer. */
+  /** Defaults to the organization's CA in Secret `organization-ca`, or its cert-manager issuer. */
   readonly authority?: IssuingAuthority | undefined;
-  /** Life in days. Default: that of the owner's annotation (LIFE_ANNOTATION), else 90. */
+  /** Lifetime. Defaults to the owner's LIFETIME_ANNOTATION, or else 90. */
   readonly days?: number | undefined;
 }
 
@@ -44,30 +44,33 @@ export interface EnsuredCertificate {
   readonly secretName: string;
   /** RFC 3339, whole seconds. */
   readonly notAfter: string;
-  /** When it will be replaced: reconcile again then (see `secondsUntil`). */
+  /** Renewal time, at which the caller must reconcile again (see `secondsUntil`). */
   readonly renewAt: Date;
   /** SHA-256 of the leaf, hex. */
   readonly fingerprint: string;
-  /** What `ca.crt` beside it trusts, in one word: changes with the trusted authorities, not with their order. */
+  /** Identifies the CAs in `ca.crt`, regardless of their order. */
   readonly trusts: string;
-  /** A new certificate was written by this call. */
+  /** Whether this call wrote a new certificate. */
   readonly renewed: boolean;
 }
 
-/** The namespace has no certificate authority yet; the Consortium controller makes it. Wait, do not stall. */
+/** The namespace has no CA yet. The Consortium controller creates it, so callers wait and do not stall. */
 export class AuthorityMissingError extends Error {
   override readonly name = 'AuthorityMissingError';
 }
 
-/** The authority is there and issues nothing: damaged, or at its end. What is in use goes on until it ends. */
+/** The CA exists but is damaged or expired. Existing certificates work until they expire. */
 export class AuthorityUnusableError extends AuthorityMissingError {}
 
-/** The value of the owner's annotation by which a person asks for new certificates. */
+/** Returns the value of the owner's renewal annotation. */
 export function renewalRequest({ owner }: Pick<CertificateRequest, 'owner'>): string | undefined {
   return owner?.metadata.annotations?.[RENEW_ANNOTATION] || undefined;
 }
 
-/** What is told of a certificate. @param trust the PEM bundle beside it */
+/**
+ * Builds the result for a certificate.
+ * @param trust the PEM bundle in the Secret's `ca.crt`
+ */
 export function ensured(
   secretName: string,
   facts: CertificateFacts,
@@ -85,7 +88,10 @@ export function ensured(
   };
 }
 
-/** The certificates of a bundle in one word, in an order of its own: what a process that reads them at its start has read. */
+/**
+ * Identifies a bundle by the sorted fingerprints of its certificates. Pods record it to show which CAs they read at
+ * startup.
+ */
 export function trustedIn(bundle: string): string {
   return certificatesOf(bundle).map(shortFingerprint).sort().join('-');
 }

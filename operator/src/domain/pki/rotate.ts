@@ -6,12 +6,12 @@ import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import { type AuthorityChange, authorityPatch } from './authority.ts';
 import type { RotationDecision } from './rotation.ts';
 
-/** Life of a certificate authority in days: ten years. */
+/** Lifetime of a CA: ten years. */
 export const AUTHORITY_DAYS = 3650;
 
 /**
- * Takes one step of replacing an authority: one write to its Secret, which carries the resource version that the decision rests on.
- * @returns the Secret as it is then; undefined when there was nothing to do, or another process was faster, which shows with the next look
+ * Performs one step of a CA rotation as a single write to the CA's Secret, guarded by its resource version.
+ * @returns the updated Secret, or undefined if there was nothing to do or another process wrote first
  */
 export async function takeRotationStep(
   deps: { readonly client: Pick<KubeClient, 'patch'>; now(): Date },
@@ -55,7 +55,7 @@ async function changeOf(
   }
 }
 
-/** Another name for another authority: some verifiers look for an issuer by its name first. */
+/** Gives each new CA a distinct subject, because some verifiers look up an issuer by name first. */
 function unitOf(now: Date): string {
   return `since ${now.toISOString().slice(0, 19)}Z`;
 }

@@ -1,11 +1,11 @@
 import type { RotationDecision } from './rotation.ts';
 
-/** How many of those that are waited for a message names. */
+/** Number of items that a message names. */
 const NAMED = 3;
 
 /**
- * What people are told of an authority that is being replaced; undefined while none is.
- * @param what the first words: "organization alpha gets a new certificate authority"
+ * Describes the progress of a CA rotation, or returns undefined if there is none.
+ * @param what the start of the sentence, such as "organization alpha gets a new certificate authority"
  */
 export function rotationSentence(what: string, decision: RotationDecision): string | undefined {
   if (decision.kind === 'rest') return undefined;
@@ -36,7 +36,7 @@ const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> 
   finish: 'the old CA is no longer trusted',
 };
 
-/** The first few of a list, and how many more there are. */
+/** Joins the first few items of a list and counts the rest. */
 export function named(who: readonly string[]): string {
   const more = who.length > NAMED ? ` and ${who.length - NAMED} more` : '';
   return `${who.slice(0, NAMED).join(', ')}${more}`;

@@ -42,67 +42,79 @@ const view = (state: Partial<AuthorityState>, change: Partial<RotationView> = {}
   ...change,
 });
 
-describe('the next step of a rotation', () => {
+describe('the next step of a CA rotation', () => {
   type Case = [string, () => RotationView, Partial<RotationDecision>];
   const next = () => ({ next: fresh.certificatePem });
   const previous = () => ({ current: fresh.certificatePem, previous: old.certificatePem });
   const years = 365 * 24 * 60 * minute;
   const cases: Case[] = [
-    ['nothing, while the authority is young', () => view({}), { kind: 'rest' }],
-    ['nothing, shortly before 60 % of its life', () => view({}, { now: later(5.99 * years) }), { kind: 'rest' }],
+    ['nothing while the CA is new', () => view({}), { kind: 'rest' }],
     [
-      'a new one, from 60 % of its life on',
+      "nothing shortly before 60 % of the CA's lifetime",
+      () => view({}, { now: later(5.99 * years) }),
+      { kind: 'rest' },
+    ],
+    [
+      'to create a new CA from 60 % of the lifetime',
       () => view({}, { now: later(6.01 * years) }),
       { kind: 'begin', why: 'age' },
     ],
-    ['a new one, when a person asks', () => view({ request: 'one' }), { kind: 'begin', why: 'request' }],
-    ['nothing, for a request that was followed', () => view({ request: 'one', handled: 'one' }), { kind: 'rest' }],
-    ['another one, for another request', () => view({ request: 'two', handled: 'one' }), { kind: 'begin' }],
+    ['to create a new CA on request', () => view({ request: 'one' }), { kind: 'begin', why: 'request' }],
     [
-      'to wait, while somebody does not trust it',
+      'nothing for a request that was already handled',
+      () => view({ request: 'one', handled: 'one' }),
+      { kind: 'rest' },
+    ],
+    ['to create a new CA for a second request', () => view({ request: 'two', handled: 'one' }), { kind: 'begin' }],
+    [
+      'to wait while a pod does not trust the new CA',
       () => view(next(), { untrusting: ['Pod a'] }),
       { kind: 'wait', phase: 'spreading', reason: { kind: 'untrusting', who: ['Pod a'] } },
     ],
-    ['to note when everybody trusts it', () => view(next()), { kind: 'markTrusted' }],
+    ['to record when the new CA is trusted everywhere', () => view(next()), { kind: 'markTrusted' }],
     [
-      'to begin the time anew, when somebody lost it',
+      'to reset the timer when a pod stops trusting the new CA',
       () => view({ ...next(), trustedSince: start }, { untrusting: ['Pod a'], now: later(60 * minute) }),
       { kind: 'unmarkTrusted' },
     ],
     [
-      'to wait, until the bundle is everywhere',
+      'to wait for the bundle to spread',
       () => view({ ...next(), trustedSince: start }, { now: later(9 * minute) }),
       { kind: 'wait', reason: { kind: 'time' }, at: later(10 * minute) },
     ],
     [
-      'to wait for members elsewhere',
+      'to wait for members in other clusters',
       () => view({ ...next(), trustedSince: start }, { now: later(10 * minute), awaited: ['charlie'] }),
       { kind: 'wait', reason: { kind: 'awaited', who: ['charlie'] } },
     ],
-    ['to issue by it', () => view({ ...next(), trustedSince: start }, { now: later(10 * minute) }), { kind: 'switch' }],
     [
-      'to wait, while something of the old one is in use',
+      'to switch to the new CA once the bundle has spread',
+      () => view({ ...next(), trustedSince: start }, { now: later(10 * minute) }),
+      { kind: 'switch' },
+    ],
+    [
+      'to wait while a certificate of the old CA is in use',
       () => view(previous(), { holding: ['Secret a'] }),
       { kind: 'wait', phase: 'reissuing', reason: { kind: 'holding', who: ['Secret a'] } },
     ],
-    ['to note when nothing of the old one is in use', () => view(previous()), { kind: 'markUnused' }],
+    ['to record when the old CA is no longer in use', () => view(previous()), { kind: 'markUnused' }],
     [
-      'to begin the time anew, when something of the old one came back',
+      'to reset the timer when a certificate of the old CA reappears',
       () => view({ ...previous(), unusedSince: start }, { holding: ['Secret a'] }),
       { kind: 'unmarkUnused' },
     ],
     [
-      'to wait before trust ends',
+      'to wait before distrusting the old CA',
       () => view({ ...previous(), unusedSince: start }, { now: later(9 * minute) }),
       { kind: 'wait', reason: { kind: 'time' } },
     ],
     [
-      'to end the trust',
+      'to distrust the old CA after the wait',
       () => view({ ...previous(), unusedSince: start }, { now: later(10 * minute) }),
       { kind: 'finish' },
     ],
     [
-      'no second one while one is under way, whoever asks',
+      'to ignore a new request while a rotation is in progress',
       () => view({ ...previous(), request: 'two' }, { holding: ['Secret a'] }),
       { kind: 'wait' },
     ],
@@ -110,7 +122,7 @@ describe('the next step of a rotation', () => {
   it.each(cases)('is %s', (_, of, expected) => expect(decideRotation(of())).toMatchObject(expected));
 });
 
-/** The Secret with a patch merged into it, as the API server does. */
+/** Applies a JSON merge patch to a Secret, as the API server does. */
 function merged(secret: KubeObject, patch: object): KubeObject {
   const { metadata, data = {} } = patch as { metadata: { annotations: object }; data?: object };
   const kept = (values: object) => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null));
@@ -121,7 +133,7 @@ function merged(secret: KubeObject, patch: object): KubeObject {
   };
 }
 
-/** A whole mutual handshake; true when each side took the other's certificate. */
+/** Runs a mutual TLS handshake. True if each side accepted the other's certificate. */
 async function handshake(
   server: { leaf: IssuedCertificate; trust: string },
   client: { leaf: IssuedCertificate; trust: string },
@@ -149,7 +161,7 @@ async function handshake(
   }
 }
 
-describe('while an authority is replaced', () => {
+describe('during a CA rotation', () => {
   const leafOf = (authority: Authority) =>
     issueCertificate({
       authority,
@@ -160,7 +172,7 @@ describe('while an authority is replaced', () => {
       usages: ['server', 'client'],
     });
 
-  it('every certificate in use is trusted by everybody, also by those who are one step behind', async () => {
+  it('every certificate in use is trusted, even by a peer that is one step behind', async () => {
     let secret: KubeObject = {
       apiVersion: 'v1',
       kind: 'Secret',
@@ -180,7 +192,7 @@ describe('while an authority is replaced', () => {
       secret = merged(secret, authorityPatch(secret, change));
       const authority = issuingAuthority(secret)!;
       const current = { leaf: await leafOf(authority), trust: authority.bundle! };
-      // Two sides: one that has followed this step, and one that has not. Before the last step nothing is behind, which is what it waits for.
+      // One side has applied this step and the other has not. The last step waits until no side is behind.
       const behind = change.kind === 'finish' ? [sides.at(-1)!] : sides;
       for (const other of behind) {
         expect(await handshake(current, other), `${change.kind}: server ahead`).toBe(true);
@@ -198,13 +210,13 @@ describe('while an authority is replaced', () => {
     expect(await handshake(after, { leaf: await leafOf(old), trust: after.trust })).toBe(false);
   });
 
-  it('without the overlap a handshake fails, so the test above means something', async () => {
+  it('a handshake between old and new CA fails without the overlapping bundle', async () => {
     const before = { leaf: await leafOf(old), trust: old.certificatePem };
     const after = { leaf: await leafOf(fresh), trust: fresh.certificatePem };
     expect(await handshake(after, before)).toBe(false);
   });
 
-  it('the old key is gone as soon as the new one issues, and the resource version is part of each write', () => {
+  it('the switch drops the old key, and patches include the resource version', () => {
     const secret: KubeObject = {
       apiVersion: 'v1',
       kind: 'Secret',

@@ -3,22 +3,25 @@ import type { AuthorityState } from './authority.ts';
 import { needsBackdating } from './backdate.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
 
-/** What a decision about the change of an authority rests on. */
+/** Inputs of a CA rotation decision. */
 export interface RotationView {
   readonly state: AuthorityState;
   readonly now: Date;
-  /** Milliseconds for which a bundle is given time to reach every process: the kubelet's sync, and a good deal more. */
+  /** Time allowed for a bundle to reach every process: the kubelet's sync period plus a wide margin. */
   readonly spreadMs: number;
-  /** Who does not trust the next authority yet: "ConfigMap demo-alpha/members-ca". Looked for while there is a next one. */
+  /**
+   * Objects that do not trust the next CA yet, such as "ConfigMap demo-alpha/members-ca". Set only while there is a
+   * next CA.
+   */
   readonly untrusting: readonly string[];
-  /** Who still shows a certificate of the previous authority. Looked for while there is a previous one. */
+  /** Objects that still use a certificate of the previous CA. Set only while there is a previous CA. */
   readonly holding: readonly string[];
-  /** Members in other clusters, who put the new authority into their bundles themselves, and have not said so yet. */
+  /** Members in other clusters that have not yet confirmed adding the new CA to their bundles. */
   readonly awaited: readonly string[];
 }
 
 export type RotationDecision =
-  /** Nothing is under way; `at` is when the authority is due. */
+  /** No rotation is in progress. `at` is when the CA is due. */
   | { readonly kind: 'rest'; readonly at: Date }
   /** The current or the next CA is not yet valid. */
   | { readonly kind: 'backdate' }
@@ -31,7 +34,10 @@ export type RotationDecision =
     }
   | { readonly kind: 'markTrusted' | 'unmarkTrusted' | 'switch' | 'markUnused' | 'unmarkUnused' | 'finish' };
 
-/** `spreading`: the new one is made known. `reissuing`: the new one issues; the old one is trusted until nothing shows it. */
+/**
+ * `spreading`: the new CA is being added to all bundles. `reissuing`: the new CA issues, and the old one stays trusted
+ * until its certificates are gone.
+ */
 export type RotationPhase = 'spreading' | 'reissuing';
 
 export type WaitReason =
@@ -39,10 +45,10 @@ export type WaitReason =
   | { readonly kind: 'time' };
 
 /**
- * The next step of replacing a certificate authority without a moment in which two sides that should trust each other do not.
+ * Decides the next step of a CA rotation, so that peers trust each other at every moment.
  *
- * A new authority is trusted everywhere before it issues, and the old one until nothing of it is in use. The old one is due at 60 % of its life,
- * or when a person asks.
+ * The new CA is trusted everywhere before it issues. The old CA stays trusted until none of its certificates is in use.
+ * A rotation starts at 60 % of the CA's lifetime, or on request.
  */
 export function decideRotation(view: RotationView): RotationDecision {
   const { state, now } = view;
@@ -59,7 +65,7 @@ function spreading({ state, now, spreadMs, untrusting, awaited }: RotationView):
   const phase = 'spreading';
   const { trustedSince } = state;
   if (untrusting.length > 0) {
-    // Somebody forgot it again: the time begins anew once he knows.
+    // An object stopped trusting the new CA. The timer restarts once it is trusted everywhere again.
     if (trustedSince) return { kind: 'unmarkTrusted' };
     return { kind: 'wait', phase, reason: { kind: 'untrusting', who: untrusting } };
   }

@@ -1,7 +1,7 @@
 import type { GivenCertificate } from './given.ts';
 import type { EnsuredCertificate } from './request.ts';
 
-/** `status.certificates` of a resource. */
+/** An entry of `status.certificates`. */
 export interface CertificateStatus {
   readonly name: string;
   readonly notAfter: string;
@@ -9,9 +9,9 @@ export interface CertificateStatus {
 }
 
 /**
- * What a status tells of certificates, by name of Secret.
- * @param known what it told before; stays while the certificates were not looked at
- * @param given those that a user brings, which nobody replaces by age
+ * Builds `status.certificates`, by Secret name.
+ * @param known the previous entries, kept if the certificates were not reconciled
+ * @param given user-provided certificates, which have no renewal time
  */
 export function certificateStatuses(
   certificates: readonly EnsuredCertificate[] | undefined,
@@ -22,7 +22,7 @@ export function certificateStatuses(
   return entries && entries.length > 0 ? { certificates: entries } : {};
 }
 
-/** The entries of `status.certificates`; undefined when nothing was ever looked at. */
+/** Builds the entries of `status.certificates`. Undefined if no certificate was ever reconciled. */
 export function certificateEntries(
   certificates: readonly EnsuredCertificate[] | undefined,
   given: readonly GivenCertificate[] = [],

@@ -4,19 +4,19 @@ import { pemBytes } from '@quorum-operator/common/formats/x509.ts';
 const MAGIC = 0xfeedfeed;
 const VERSION = 2;
 const TRUSTED_CERTIFICATE = 2;
-/** An entry's date says nothing to anybody, and one text has to make one file. */
+/** Entries have a zero date, so that the same certificates always give the same file. */
 const NO_DATE = Buffer.alloc(8);
 
-/** Java's words before whatever a store's digest is made of. */
+/** Computes the JKS integrity digest. "Mighty Aphrodite" is a constant of the format. */
 export function digestOf(content: Buffer, password: string): Buffer {
   const characters = Buffer.from(password, 'utf16le').swap16();
   return createHash('sha1').update(characters).update('Mighty Aphrodite').update(content).digest();
 }
 
 /**
- * Certificates in Java's key store format JKS, for programs that want one.
- * @param certificates PEM, one each
- * @param password by which Java sees that the file is whole; it hides nothing
+ * Encodes certificates as a Java truststore (JKS).
+ * @param certificates one PEM text per certificate
+ * @param password protects only the file's integrity and encrypts nothing
  */
 export function trustStore(certificates: readonly string[], password: string): Buffer {
   const number = (value: number) => {

@@ -15,16 +15,15 @@ import { secretText, tlsPair } from '../secrets.ts';
 import { CERTIFICATES, type IssuerRef } from './issuer.ts';
 import { certificateManifest } from './manifest.ts';
 
-/** cert-manager issues nothing shorter. */
+/** The minimum duration that cert-manager accepts. */
 const SHORTEST_HOURS = 1;
 
 /** cert-manager has not issued the certificate yet. */
 export class CertificatePendingError extends AuthorityMissingError {}
 
 /**
- * Sees to it that cert-manager keeps a Secret with the certificate that is asked for: names, usages, life and key are told to it once, renewal is
- * its business.
- * @throws CertificatePendingError with what cert-manager says, while the Secret does not hold what is asked for
+ * Applies a cert-manager Certificate with the requested names, usages, lifetime and key. cert-manager handles renewal.
+ * @throws CertificatePendingError with cert-manager's message, while the Secret lacks the requested certificate
  */
 export async function ensureManagedCertificate(
   deps: CertificateDeps,
@@ -58,12 +57,13 @@ export async function ensureManagedCertificate(
     );
   }
   const renewal = Date.parse(certificate.status?.renewalTime ?? '');
-  // Trust is the organization's whole bundle; geth and Tessera read it beside their certificate, from what cert-manager wrote there.
+  // geth and Tessera trust the `ca.crt` that cert-manager wrote next to their certificate, so prefer it to the
+  // organization's bundle.
   const trust = secretText(secret, 'ca.crt') ?? source.bundle;
   return ensured(name, facts, trust, false, Number.isNaN(renewal) ? undefined : new Date(renewal));
 }
 
-/** A Secret that was damaged by hand is cert-manager's to put in order; until then it holds no certificate. */
+/** Treats a damaged certificate as missing. cert-manager repairs its Secret. */
 function readable(pem: string): CertificateFacts | undefined {
   try {
     return inspect(pem);
@@ -72,7 +72,7 @@ function readable(pem: string): CertificateFacts | undefined {
   }
 }
 
-/** As `cmctl renew` does: the condition Issuing makes cert-manager issue again. @returns true when it was asked now */
+/** Requests a renewal by setting condition Issuing, as `cmctl renew` does. Returns true if this call requested one. */
 async function askForRenewal(
   deps: CertificateDeps,
   certificate: KubeObject,
@@ -102,7 +102,7 @@ async function askForRenewal(
   return true;
 }
 
-/** What cert-manager says of a certificate that is not ready. */
+/** Formats cert-manager's message for a Certificate that is not ready. */
 function said(certificate: KubeObject): string {
   const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
   const ready = conditions.find(({ type }) => type === 'Ready');

@@ -9,17 +9,20 @@ export const CERTIFICATES: ResourceType = Object.freeze({
   namespaced: true,
 });
 
-/** A cert-manager issuer; an Issuer is looked for in the namespace of each certificate. */
+/** A cert-manager issuer. An Issuer must exist in the namespace of each certificate. */
 export interface IssuerRef {
   readonly name: string;
   readonly kind: string;
   readonly group: string;
 }
 
-/** On ConfigMap `organization-ca`: the issuer of this namespace's certificates, as JSON. Absent: the organization's own authority. */
+/**
+ * Annotation on ConfigMap `organization-ca`: the issuer of the namespace's certificates, as JSON. If absent, the
+ * organization's own CA issues them.
+ */
 export const ISSUER_ANNOTATION = `${GROUP}/issuer`;
 
-/** The issuer that a namespace's ConfigMap `organization-ca` names. */
+/** Reads the issuer from ConfigMap `organization-ca`. */
 export function issuerOf(configMap: KubeObject): IssuerRef | undefined {
   const text = configMap.metadata.annotations?.[ISSUER_ANNOTATION];
   if (text === undefined) return undefined;
@@ -27,7 +30,7 @@ export function issuerOf(configMap: KubeObject): IssuerRef | undefined {
   return { name, kind, group };
 }
 
-/** Value of the annotation. */
+/** Renders the value of ISSUER_ANNOTATION. */
 export function renderIssuer({ name, kind, group }: IssuerRef): string {
   return JSON.stringify({ name, kind, group });
 }

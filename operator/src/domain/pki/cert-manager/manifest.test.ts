@@ -11,7 +11,7 @@ const certificate = {
   usages: ['server', 'client'],
 } as const;
 
-it('cert-manager is asked for an RSA key where the program reads no other', () => {
+it('requests an RSA key from cert-manager only when asked, and ECDSA otherwise', () => {
   const keyOf = (keyKind?: 'rsa') => certificateManifest({ ...certificate, keyKind }).spec.privateKey;
   expect(keyOf('rsa')).toMatchObject({ algorithm: 'RSA', size: 3072, encoding: 'PKCS8' });
   expect(keyOf()).toMatchObject({ algorithm: 'ECDSA', size: 256, encoding: 'PKCS8' });

@@ -13,10 +13,10 @@ export interface ManagedCertificate extends CertificateSubject {
   readonly hours: number;
 }
 
-/** Share of a life, in hours, that is left at renewal: it is renewed at 60 %, as certificates of our own. */
+/** Fraction of the lifetime that remains at renewal. Renewal is at 60 %, as for the operator's own certificates. */
 const RENEW_BEFORE = 0.4;
 
-/** A cert-manager.io/v1 Certificate. Its Secret gets our labels, so that it is found as all others are. */
+/** Builds a cert-manager.io/v1 Certificate. Its Secret gets the operator's labels, so that the cache contains it. */
 export function certificateManifest(certificate: ManagedCertificate): KubeObject {
   const { namespace, name, labels, owner, issuer, hours } = certificate;
   return manifest(
