@@ -1,7 +1,4 @@
-/**
- * What the door offers to users: a closed list. A method that is not here does not exist at the door, whatever the
- * token says; scopes then choose from the list.
- */
+/** The allowlist of JSON-RPC methods. Scopes select from this list and cannot grant a method outside it. */
 import { methodNotExposed, type RpcError } from './errors.ts';
 import { REFUSALS } from './method-refusals.ts';
 
@@ -88,7 +85,7 @@ const reads: Record<string, readonly string[]> = {
   rpc: ['modules'],
 };
 
-/** Answered by the door itself, never by geth: accounts and keys exist here only. */
+/** Handled by the gateway and never by geth, which has no accounts or keys. */
 export const LOCAL_METHODS = [
   'eth_accounts',
   'eth_sendTransaction',
@@ -99,7 +96,7 @@ export const LOCAL_METHODS = [
 ] as const;
 export type LocalMethod = (typeof LOCAL_METHODS)[number];
 
-/** Answered with the transaction manager, see forward/private-route.ts. */
+/** Handled together with Tessera. See forward/private-route.ts. */
 export const PRIVATE_METHODS = ['eth_sendRawPrivateTransaction', 'door_storePayload', 'door_holdsPayload'] as const;
 export type PrivateMethod = (typeof PRIVATE_METHODS)[number];
 
@@ -107,7 +104,9 @@ const passed = new Set(Object.entries(reads).flatMap(([module, names]) => names.
 const local = new Set<string>(LOCAL_METHODS);
 const privates = new Set<string>(PRIVATE_METHODS);
 
-/** Answered by this pod's node, where `spec.rpc.tracing` enables it; see tracing/tracing.ts. Never passed as it came. */
+/**
+ * Served by this pod's node if `spec.rpc.tracing` enables it, and never forwarded unchanged. See tracing/tracing.ts.
+ */
 export const TRACE_METHOD = 'debug_traceTransaction';
 
 /** The page that tools/src/generate/methods.ts writes from this file. */
@@ -139,7 +138,7 @@ export function refuseOverHttp(method: string): RpcError {
   );
 }
 
-/** All that is passed to a node. */
+/** All methods that are forwarded to a node. */
 export const PASSED_METHODS: readonly string[] = [...passed];
 
 export type MethodKind =
@@ -149,12 +148,12 @@ export type MethodKind =
   | { kind: 'trace' }
   | { kind: 'refused'; error: RpcError };
 
-/** Whether a method changes nothing and signs nothing: all that a ticket is good for. */
+/** Whether a method neither changes state nor signs. A ticket allows only such methods. */
 export function isReading(method: string): boolean {
   return method === 'eth_accounts' || (passed.has(method) && method !== 'eth_sendRawTransaction');
 }
 
-/** Where a method is answered, or why it is not. */
+/** Returns how a method is handled, or the error that refuses it. */
 export function methodKind(method: string): MethodKind {
   if (local.has(method)) return { kind: 'local', method: method as LocalMethod };
   if (privates.has(method)) return { kind: 'private', method: method as PrivateMethod };
@@ -184,7 +183,7 @@ function refusal(method: string): RpcError {
   );
 }
 
-/** For metrics: the method if the door knows it, else `other`, so that clients cannot make up labels. */
+/** Returns the metric label for a method. Unknown methods become `other`, so that clients cannot create series. */
 export function methodLabel(method: string): string {
   return passed.has(method) || local.has(method) || privates.has(method) || method === TRACE_METHOD ? method : 'other';
 }

@@ -1,10 +1,9 @@
-/** The door's own metrics. Labels come from closed lists only, so that nobody outside can make series. */
+/** The gateway's metrics. Label values come from closed lists, so that clients cannot create series. */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { methodLabel } from './methods.ts';
 
 const latency = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-/** How a call ended. */
 export type CallResult = 'ok' | 'error' | 'denied' | 'limited' | 'unavailable';
 
 export class Metrics {
@@ -103,7 +102,7 @@ export class Metrics {
     return new Gauge({ name, help, labelNames: ['account'], registers: [this.registry] });
   }
 
-  /** A gauge that is asked for when it is read. */
+  /** Registers a gauge whose value is read at each scrape. */
   gauge(name: string, help: string, read: () => number): void {
     const gauge: Gauge = new Gauge({ name, help, registers: [this.registry], collect: () => gauge.set(read()) });
   }
@@ -137,7 +136,7 @@ export class Metrics {
     this.#policyRefusals.inc({ rule });
   }
 
-  /** Of the file with policies; `failures` is how often it could not be used. */
+  /** Registers the metrics of the policy file. `failures` counts failed loads. */
   policies(status: () => { count: number; error?: string }, failures: () => number): void {
     this.gauge('quorum_signer_policies', 'Number of active policies.', () => status().count);
     this.gauge(

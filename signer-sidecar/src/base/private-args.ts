@@ -1,4 +1,4 @@
-/** The fields of GoQuorum's private transactions, as clients send them and as they are sent on to a node. */
+/** The fields of GoQuorum's private transactions, as received from clients and as forwarded to a node. */
 import { z } from 'zod';
 import { invalidParams } from './errors.ts';
 
@@ -6,7 +6,7 @@ const MAX_RECIPIENTS = 256;
 /** Size limit of a private payload. The payload goes to Tessera, so the node's transaction size limit does not apply. */
 export const MAX_PRIVATE_DATA_BYTES = 1024 * 1024;
 
-/** Public key of a transaction manager: base64 of 32 bytes. */
+/** A Tessera public key: 32 bytes in base64. */
 const managerKey = z
   .string()
   .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a Tessera public key (32 bytes in base64)');
@@ -19,7 +19,7 @@ const privacyFlag = z.union([
   z.enum(['0x0', '0x1', '0x2', '0x3'], 'must be 0, 1, 2 or 3').transform((text) => Number(text) as 0 | 1 | 2 | 3),
 ]);
 
-/** As part of a transaction; null counts as absent, as it does for geth. */
+/** The private fields of a transaction. null counts as absent, as it does in geth. */
 export const privateFields = {
   privateFor: keys.nullish(),
   privateFrom: managerKey.nullish(),
@@ -27,14 +27,14 @@ export const privateFields = {
   mandatoryFor: keys.nullish(),
 };
 
-/** In JSON-RPC, client libraries send these beside the fields above. */
+/** The private fields in JSON-RPC, including extra ones that client libraries send. */
 export const clientPrivateFields = {
   ...privateFields,
   /** geth reads an empty key as the default one. */
   privateFrom: z.preprocess((key) => (key === '' ? null : key), privateFields.privateFrom).optional(),
-  /** Of web3js-quorum. GoQuorum ignores it and goes by `privateFor`. */
+  /** Sent by web3js-quorum. GoQuorum ignores it and uses `privateFor`. */
   isPrivate: z.boolean().nullish(),
-  /** Of web3j-quorum. GoQuorum ignores it and restricts every payload. */
+  /** Sent by web3j-quorum. GoQuorum ignores it and restricts every payload. */
   restriction: z.literal('restricted', 'must be "restricted": GoQuorum sends a payload to its parties only').nullish(),
   privacyGroupId: z
     .null('GoQuorum has no privacy groups and would ignore this field; list the members in privateFor')
@@ -63,11 +63,11 @@ export function isValidPrivateField(name: string, value: unknown): boolean {
   return Object.hasOwn(clientPrivateFields, name) && clientPrivateFields[name as keyof Fields].safeParse(value).success;
 }
 
-/** What a private transaction is sent with, beside its bytes. */
+/** The arguments sent along with a private transaction's bytes. */
 export interface PrivateArgs {
-  /** Keys of the recipients' transaction managers; empty: nobody but the sender. */
+  /** The recipients' Tessera keys. Empty means that the sender is the only party. */
   privateFor: string[];
-  /** Key of the sender; absent: the first of the organization's transaction manager. */
+  /** The sender's Tessera key. If absent, the Tessera's default key is used. */
   privateFrom?: string;
   privacyFlag?: 1 | 2 | 3;
   mandatoryFor?: string[];
@@ -77,8 +77,8 @@ type Fields = typeof clientPrivateFields;
 type Given = { [Name in keyof Fields]?: z.output<Fields[Name]> | undefined };
 
 /**
- * @returns undefined when the fields describe a public transaction
- * @throws RpcError -32602 when they do not fit together
+ * @returns undefined if the fields describe a public transaction
+ * @throws RpcError -32602 if the fields contradict each other
  */
 export function privateArgs({
   privateFor,
@@ -144,7 +144,7 @@ export function readPrivateArgs(value: unknown): PrivateArgs {
   });
 }
 
-/** What a private transaction is sent with, and which transaction manager has its payload. */
+/** A private transaction's arguments, and the Tessera that stores its payload. */
 export interface PrivateSend {
   args: PrivateArgs;
   /** Name of a TesseraNode. */

@@ -5,20 +5,20 @@ import type { Caller } from './caller.ts';
 export type RestMethod = 'GET' | 'POST' | 'PUT' | 'DELETE';
 
 export interface RestRequest<Body = unknown> {
-  /** What stands in the place of each `{name}` of the path, decoded. */
+  /** The decoded value of each `{name}` in the path. */
   params: Record<string, string>;
   query: URLSearchParams;
   body: Body;
   caller: Caller;
-  /** Address of the client, as the connection shows it. */
+  /** The client's address, taken from the socket. */
   remoteAddress: string;
-  /** Of the header `Host`: where the client finds this door. */
+  /** The `Host` header, which is the gateway's address as the client sees it. */
   host: string;
 }
 
 export interface RestAnswer {
   status: number;
-  /** Absent: no content. */
+  /** Absent for a response without content. */
   body?: unknown;
   headers?: Record<string, string>;
 }
@@ -29,17 +29,17 @@ export interface RestRoute<Body = unknown> {
   path: string;
   /** The scope that a token must have, e.g. `rpc://eth_sendTransaction` or `signer:admin`. */
   scope: string;
-  /** Absent: the route takes no body. */
+  /** Absent if the route takes no body. */
   body?: z.ZodType<Body>;
-  /** For the API's description: one sentence. */
+  /** One sentence for the OpenAPI document. */
   summary: string;
-  /** For the API's description: what may stand in the query, and what is answered beside errors, by HTTP status. */
+  /** The query parameters, and the successful responses by HTTP status, for the OpenAPI document. */
   query?: z.ZodObject;
   answers?: Record<number, { description: string; body?: z.ZodType }>;
   handle(request: RestRequest<Body>): Promise<RestAnswer>;
 }
 
-/** A route with its body's type checked; the router keeps routes of all bodies. */
+/** Type-checks a route against its body, then erases that type so that the router can hold all routes in one list. */
 export function route<Body>(definition: RestRoute<Body>): RestRoute {
   return definition as unknown as RestRoute;
 }

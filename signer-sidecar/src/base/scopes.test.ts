@@ -30,7 +30,7 @@ describe('scopes', () => {
     [[], 'eth_call', false],
     [['rpc://*_*'], 'call', false],
     [['rpc://ETH_*'], 'eth_call', false],
-  ])('%j for %s: %s', (granted, method, allowed) => {
+  ])('%j allows %s: %s', (granted, method, allowed) => {
     expect(new Scopes(granted).allows(method)).toBe(allowed);
   });
 
@@ -48,12 +48,12 @@ describe('scopes', () => {
     expect(new Scopes([`rpc://${method}`]).allows(method)).toBe(true);
   });
 
-  test('rpc() writes short forms out and drops everything else', () => {
+  test('rpc() expands short forms and drops other scopes', () => {
     const scopes = new Scopes(['rpc://eth', 'rpc://.version', 'signer:admin', 'rpc://', 'rpc://eth_call rpc://*_*']);
     expect(scopes.rpc()).toEqual(['rpc://eth_*', 'rpc://*_version']);
   });
 
-  test('claims: a space separated string, an array, and scp', () => {
+  test('reads scopes from a space-separated string, an array and the scp claim', () => {
     expect(scopesOf({ scope: 'openid rpc://eth_call' }).allows('eth_call')).toBe(true);
     expect(scopesOf({ scope: ['rpc://eth_call', 7] }).allows('eth_call')).toBe(true);
     expect(scopesOf({ scp: 'rpc://eth_call' }).allows('eth_call')).toBe(true);

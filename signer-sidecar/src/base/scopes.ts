@@ -3,7 +3,7 @@
  * module or method that is `*` or left out means any. Administrative scopes such as `signer:admin` are matched by name.
  */
 
-/** Methods that sign something other than a transaction, and tracing: only a scope that names them in full grants them. */
+/** Message signing and tracing. Only a scope that names the method in full grants it. */
 const exactOnly = new Set([
   'eth_sign',
   'personal_sign',
@@ -21,7 +21,7 @@ function parse(scope: string): { module: string; method: string } | undefined {
 }
 
 export class Scopes {
-  /** The single scopes, as they stand in the token. */
+  /** The individual scopes, as written in the token. */
   readonly granted: readonly string[];
   readonly #exact = new Set<string>();
   readonly #modules = new Set<string>();
@@ -57,12 +57,12 @@ export class Scopes {
     return this.granting(method) !== undefined;
   }
 
-  /** Whether a scope outside this grammar, such as `signer:admin`, was granted by its very name. */
+  /** Whether a non-`rpc://` scope, such as `signer:admin`, was granted by its exact name. */
   has(scope: string): boolean {
     return this.#others.has(scope);
   }
 
-  /** The scope that grants a method, the narrowest first. */
+  /** Returns the narrowest scope that grants a method. */
   granting(method: string): string | undefined {
     if (this.#exact.has(method)) return `rpc://${method}`;
     if (exactOnly.has(method)) return undefined;
@@ -86,7 +86,7 @@ export function scopesOf(claims: Record<string, unknown>): Scopes {
   return new Scopes([claims.scope, claims.scp].flatMap(scopesIn));
 }
 
-/** The scope to ask for when a method was denied. */
+/** The scope that a user must request for a denied method. */
 export function scopeFor(method: string): string {
   return `rpc://${method}`;
 }

@@ -1,9 +1,12 @@
-/** Collects the chunks of a message. A large one is copied into memory that returns to the system at once, without a garbage collection. */
+/**
+ * Collects the chunks of a message. A large message is copied into a resizable buffer, whose memory returns to the OS
+ * without a garbage collection.
+ */
 
 /** Up to this size, the chunks themselves are kept. */
 const CHUNKED_BYTES = 256 * 1024;
 
-/** Address space only. Above every limit on a message. */
+/** Reserves address space only. Larger than every message limit. */
 const MAX_BYTES = 128 * 1024 * 1024;
 
 export class Spool {

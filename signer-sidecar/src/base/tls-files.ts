@@ -1,4 +1,4 @@
-/** TLS files on disk, followed as they change: kubelet swaps a whole folder by a symlink when a Secret changes. */
+/** Reads and watches TLS files. When a Secret changes, the kubelet swaps the whole folder through a symlink. */
 import { type FSWatcher, readFileSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -30,7 +30,7 @@ function read(file: string): string {
   }
 }
 
-/** Calls `apply` with the files' contents whenever these change. A set that cannot be used leaves the former in place. */
+/** Calls `apply` whenever the files change. If the new files are invalid, the previous ones stay in use. */
 export class TlsWatcher {
   readonly #files: DoorConfig['tls'];
   readonly #apply: (files: TlsFiles) => void;
@@ -40,7 +40,7 @@ export class TlsWatcher {
   #settle: NodeJS.Timeout | undefined;
   #current: TlsFiles;
 
-  /** @param initial what was applied last */
+  /** @param initial the contents that are already in use */
   constructor(
     files: DoorConfig['tls'],
     initial: TlsFiles,
@@ -53,7 +53,7 @@ export class TlsWatcher {
     this.#apply = apply;
     this.#log = log;
     for (const folder of new Set(Object.values(files).map((file) => dirname(file)))) this.#watch(folder);
-    // inotify misses nothing here in practice, but a missed renewal would be an outage weeks later
+    // Poll as a fallback. inotify is reliable here, but a missed renewal would cause an outage weeks later.
     this.#poll = setInterval(() => this.check(), pollMs).unref();
   }
 

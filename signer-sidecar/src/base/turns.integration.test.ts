@@ -30,7 +30,7 @@ let token: string;
 const ask = async (body: unknown) => (await post(gateway.ports.door, pki, body, { token })).body;
 const nextNonce = async () => Number(await chain.rpc('eth_getTransactionCount', [from, 'pending']));
 const quantity = (number: number) => `0x${number.toString(16)}`;
-/** Every second one needs no estimate, so it is ready before the one in front of it. */
+/** Builds send requests. Every second one needs no gas estimate, so it is ready before its predecessor. */
 const sends = (count: number, fields: (index: number) => object = () => ({})) =>
   Array.from({ length: count }, (_, index) =>
     rpc('eth_sendTransaction', [{ from, to, ...(index % 2 === 1 && { gas: '0x186a0' }), ...fields(index) }], index),
@@ -74,13 +74,13 @@ test('a batch with consecutive nonces is accepted whole', async () => {
   expect(await noncesOf(await ask(batch))).toEqual(rising(first, 80));
 });
 
-test('a refused transaction does not hold up or reorder those behind it', async () => {
+test('a refused transaction does not block or reorder later ones', async () => {
   const first = await nextNonce();
   const batch = sends(4, (index) => (index === 1 ? { gas: '0x1' } : {}));
   expect(await noncesOf(await ask(batch))).toEqual([first, 'intrinsic gas too low', first + 1, first + 2]);
 });
 
-test('a read in a batch sees the transactions before it and none behind it', async () => {
+test('a read in a batch sees the transactions before it and none after it', async () => {
   const first = await nextNonce();
   const count = rpc('eth_getTransactionCount', [from, 'pending']);
   const [one, two] = sends(2);

@@ -1,10 +1,10 @@
 /** Keeps transactions in the order in which a client sent them, while they are prepared concurrently. */
 
-/** One request's place in line. */
+/** One request's position in the queue. */
 export interface Turn {
-  /** Resolves when every request before this one has queued for a nonce or has ended. */
+  /** Resolves when every earlier request has queued for a nonce or finished. */
   reached: Promise<unknown>;
-  /** Lets the next request go. May be called more than once. */
+  /** Releases the next request. May be called more than once. */
   pass(): void;
 }
 

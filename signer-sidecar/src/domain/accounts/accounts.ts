@@ -1,4 +1,4 @@
-/** The accounts of this door's signer: named by address, each bound to one key of the HSM and to one chain. */
+/** The signer's accounts. Each is identified by its address and bound to one HSM key and one chain. */
 import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
@@ -9,7 +9,7 @@ export interface Account {
   address: string;
   /** CKA_ID, hex. */
   keyId: string;
-  /** It signs no more: nothing new is taken for it, and what was taken is brought to its end. */
+  /** A retired account accepts no new requests. Its pending transactions are still completed. */
   retired?: boolean;
   /** Copies of its key may exist outside the HSM. */
   imported?: boolean;
@@ -17,7 +17,7 @@ export interface Account {
   exportable?: boolean;
 }
 
-/** The accounts of the configuration, by address. */
+/** The configured accounts, by address. */
 export class Accounts {
   readonly #byAddress: Map<string, Account>;
 
@@ -35,19 +35,19 @@ export class Accounts {
     this.#byAddress = new Map(list.map((account) => [account.address, account]));
   }
 
-  /** Those that sign. */
+  /** Lists the accounts that are not retired. */
   list(): Account[] {
     return this.all().filter(({ retired }) => !retired);
   }
 
-  /** Also those that sign no more. */
+  /** Lists all accounts, including retired ones. */
   all(): Account[] {
     return [...this.#byAddress.values()];
   }
 
   /**
-   * @param field where the address came from, for the error
-   * @throws RpcError -32602 naming the accounts there are
+   * @param field the request field that holds the address, for the error
+   * @throws RpcError -32602 that lists the available accounts
    */
   get(address: string, field = 'from'): Account {
     const account = this.#byAddress.get(address.toLowerCase());
@@ -64,12 +64,12 @@ export class Accounts {
   }
 }
 
-/** An account is known to the database as one of another chain: signing would risk replays there. */
+/** The database binds the account to another chain, where its signatures could be replayed. */
 export class AccountBoundElsewhereError extends Error {
   override name = 'AccountBoundElsewhereError';
 }
 
-/** Makes the accounts known to the database, or checks that they are the ones it knows, on the chain it knows. */
+/** Registers the accounts in the database, and checks that existing ones are bound to this chain. */
 export async function bindAccounts(store: Store, accounts: Accounts, chain: DoorConfig['chain']): Promise<void> {
   const configurations = [`${chain.genesisSha256}/${chain.configHash}`, ...(chain.earlier ?? [])];
   for (const account of accounts.all()) {

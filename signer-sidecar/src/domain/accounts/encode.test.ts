@@ -33,7 +33,7 @@ const bodies = fc.oneof(
   }),
 ) as fc.Arbitrary<TransactionBody>;
 
-test('every transaction is byte for byte what ethers makes, unsigned and signed', () => {
+test('encodes unsigned and signed transactions exactly as ethers does', () => {
   const key = new SigningKey(`0x${'11'.repeat(32)}`);
   fc.assert(
     fc.property(bodies, fc.integer({ min: 0, max: 2 ** 50 }), (body, nonce) => {
@@ -52,7 +52,7 @@ test('every transaction is byte for byte what ethers makes, unsigned and signed'
   );
 });
 
-test('hex digits in capitals are the same transaction, text and bytes', () => {
+test('encodes upper-case and lower-case hex input identically', () => {
   const of = (key: string): TransactionBody => ({
     type: 1,
     chainId: 83210,
@@ -65,14 +65,14 @@ test('hex digits in capitals are the same transaction, text and bytes', () => {
   expect(encodeUnsigned(of('AB'), 0)).toBe(encodeUnsigned(of('ab'), 0));
 });
 
-test('r and s with leading zero bytes lose them', () => {
+test('strips leading zero bytes from r and s', () => {
   const body: TransactionBody = { type: 0, chainId: 83210, gas: 21000n, value: 0n, data: '0x', gasPrice: 0n };
   const r = `0x00${'ab'.repeat(31)}` as const;
   const raw = encodeSigned(body, 0, { r, s: r, yParity: 1 });
   expect(Transaction.from(raw).signature).toMatchObject({ r, s: r, yParity: 1 });
 });
 
-test('RLP of nested lists and of every length is what ethers makes', () => {
+test('RLP matches ethers for nested lists and all length boundaries', () => {
   const { item } = fc.letrec<{ item: RlpItem }>((tie) => ({
     item: fc.oneof({ maxDepth: 4 }, fc.uint8Array({ maxLength: 70 }), fc.array(tie('item'), { maxLength: 6 })),
   }));
@@ -86,18 +86,18 @@ test('RLP of nested lists and of every length is what ethers makes', () => {
   }
 });
 
-test('keccak of nothing, and used again', () => {
+test('keccak256 matches ethers for empty input and repeated calls', () => {
   for (const bytes of [new Uint8Array(0), new Uint8Array(136), new Uint8Array(0)]) {
     expect(hex(keccak256(bytes))).toBe(ethersKeccak(bytes));
   }
 });
 
-test('intrinsic gas', () => {
+test('computes the intrinsic gas of a call and a creation', () => {
   expect(intrinsicGas({ to: `0x${'1'.repeat(40)}`, data: '0x' })).toBe(21_000n);
   expect(intrinsicGas({ data: '0x0001' })).toBe(53_020n);
 });
 
-test('a private one: signed over six fields without chain id, v 37 or 38, as GoQuorum recovers it', () => {
+test('signs a private transaction over six fields without a chain ID, with v 37 or 38', () => {
   const key = new SigningKey(`0x${'22'.repeat(32)}`);
   const digest = `0x${'cd'.repeat(64)}`;
   const body: TransactionBody = {

@@ -1,17 +1,17 @@
-/** Transactions as bytes: legacy with EIP-155, EIP-2930, EIP-1559, and GoQuorum's private ones. */
+/** Encodes transactions: legacy with EIP-155, EIP-2930, EIP-1559, and GoQuorum's private ones. */
 
 import { bytes, encodeHex, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
 import type { HsmSignature } from '../../adapters/hsm/types.ts';
 import type { AccessListEntry, TransactionBody } from '../../base/intent.ts';
 
-/** What is hashed and signed, 0x and hex. */
+/** Encodes the signing preimage, as hex with 0x. */
 export function encodeUnsigned(body: TransactionBody, nonce: number): string {
   const items = fields(body, nonce);
   if (body.type === 0 && !body.private) items.push(integer(body.chainId), integer(0), integer(0));
   return envelope(body.type, items);
 }
 
-/** What is sent, 0x and hex. */
+/** Encodes the raw signed transaction, as hex with 0x. */
 export function encodeSigned(body: TransactionBody, nonce: number, signature: HsmSignature): string {
   const v = vBase(body) + BigInt(signature.yParity);
   const items = [...fields(body, nonce), integer(v), integer(BigInt(signature.r)), integer(BigInt(signature.s))];
@@ -50,14 +50,16 @@ function accessListItem(list: AccessListEntry[]): RlpItem {
 
 const digits = (hex: string) => hex.slice(2);
 
-/** EIP-2718: a legacy transaction is a list, any other has its type before it. @returns one text for the same bytes: lower case */
+/**
+ * Applies the EIP-2718 envelope: a type byte before the list, except for legacy transactions. @returns lower-case hex
+ */
 function envelope(type: TransactionBody['type'], items: RlpItem[]): string {
   return `0x${type === 0 ? '' : `0${type}`}${encodeHex(items)}`.toLowerCase();
 }
 
 /**
- * Gas that any execution costs at least: 21000, or 53000 for a creation, 4 a zero byte and 16 any other byte of data
- * (EIP-2028), 2400 an address and 1900 a key of an access list (EIP-2930).
+ * The minimum gas of a transaction: 21000, or 53000 for a creation, plus 4 per zero byte and 16 per other byte of data
+ * (EIP-2028), plus 2400 per address and 1900 per key of an access list (EIP-2930).
  */
 export function intrinsicGas(body: Pick<TransactionBody, 'to' | 'data'> & { accessList?: AccessListEntry[] }): bigint {
   let gas = body.to === undefined ? 53_000 : 21_000;

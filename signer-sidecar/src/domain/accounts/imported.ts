@@ -1,4 +1,4 @@
-/** What the gateway does differently for an account whose key was imported. */
+/** Special handling of accounts whose key was imported. */
 import type { SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
@@ -26,7 +26,10 @@ export function checkpointKeys(keys: readonly HsmKey[], accounts: readonly Accou
   });
 }
 
-/** Keys of the active accounts, in the order in which they suit the health check: a generated key cannot have been replaced by a faulty import. */
+/**
+ * Lists the keys of active accounts, generated ones first. Those suit the health check best, because a faulty import
+ * cannot have replaced them.
+ */
 export function healthCheckKeyIds(accounts: SignerConfig['accounts']): string[] {
   const active = accounts.filter(({ retired }) => !retired);
   const generated = active.filter(({ imported }) => !imported);

@@ -1,4 +1,4 @@
-/** One signature over one transaction, checked before anybody sees it. */
+/** Signs transactions and digests in the HSM, and checks the key against the account. */
 
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
@@ -11,16 +11,16 @@ import { encodeSigned, encodeUnsigned } from './encode.ts';
 import { assertImportedKeyProtected } from './imported.ts';
 
 export interface SignedTransaction {
-  /** 0x and hex. */
+  /** Hex with 0x. */
   raw: string;
   hash: string;
-  /** What was signed, 32 bytes, 0x and hex. */
+  /** The signed digest: 32 bytes, hex with 0x. */
   digest: string;
 }
 
 const hex = (bytes: Uint8Array) => `0x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex')}`;
 
-/** A transaction with its nonce, and what is to be signed: known before anything is signed. */
+/** A transaction with its nonce and digest, before signing. */
 export interface UnsignedTransaction {
   body: TransactionBody;
   nonce: number;
@@ -32,7 +32,7 @@ export function unsignedTransaction(body: TransactionBody, nonce: number): Unsig
   return { body, nonce, digest: keccak256(bytes(encodeUnsigned(body, nonce))) };
 }
 
-/** Signs in the HSM, with the account's own key or not at all. */
+/** Signs a transaction in the HSM with the account's key. */
 export async function signUnsigned(
   hsm: HsmClient,
   account: Account,
@@ -42,7 +42,7 @@ export async function signUnsigned(
   return { raw, hash: hex(keccak256(bytes(raw))), digest: hex(unsigned.digest) };
 }
 
-/** The same for who needs no hash. @returns the raw transaction, 0x and hex */
+/** Like `signUnsigned`, without computing the hash. @returns the raw transaction, hex with 0x */
 export async function signRaw(
   hsm: HsmClient,
   account: Account,
@@ -51,7 +51,10 @@ export async function signRaw(
   return encodeSigned(body, nonce, await signDigest(hsm, account, digest));
 }
 
-/** Both in one. What leaves the door has an audit entry first: see NonceAllocator and Signer. */
+/**
+ * Encodes and signs a transaction. Any signature that leaves the gateway needs an audit entry first: see NonceAllocator
+ * and Signer.
+ */
 export function signTransaction(
   hsm: HsmClient,
   account: Account,
@@ -81,12 +84,12 @@ export async function signDigest(hsm: HsmClient, account: Account, digest: Uint8
   return signature;
 }
 
-/** The keys of each login by their ids; `keys()` is another list after another login. */
+/** Addresses by key id, cached per login. `keys()` returns a new array after each login. */
 const addresses = new WeakMap<readonly HsmKey[], Map<string, string>>();
 
 /**
- * Address (lower case) of a key of the HSM. That a signature is by that key was seen in the HSM process, which recovered
- * it from the signature, so that it need not be recovered here once more.
+ * Returns the lower-case address of an HSM key. The HSM process has already checked the signature against that key, so
+ * it is not recovered again here.
  */
 function addressOf(hsm: HsmClient, keyId: string): string | undefined {
   const keys = hsm.keys();
@@ -98,7 +101,7 @@ function addressOf(hsm: HsmClient, keyId: string): string | undefined {
   return known.get(keyId);
 }
 
-/** r, s and v (27 or 28), 65 bytes, 0x and hex. */
+/** Encodes r, s and v (27 or 28) as 65 bytes, hex with 0x. */
 export function signatureHex({ r, s, yParity }: HsmSignature): string {
   return `${r}${s.slice(2)}${(27 + yParity).toString(16)}`;
 }

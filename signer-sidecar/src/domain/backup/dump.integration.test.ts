@@ -65,8 +65,8 @@ const signerLines = () =>
     return text(queries, 'signer');
   });
 
-describe("a signer's database", () => {
-  it('comes back with every digit, and without what the chain tells again', async () => {
+describe('a dump of the signer database', () => {
+  it('round-trips large numbers exactly and omits the ledger tables', async () => {
     const lines = await signerLines();
     const { rows, again } = await load(lines);
     expect(again).toEqual(lines);
@@ -76,7 +76,7 @@ describe("a signer's database", () => {
     expect(Object.keys(rows).filter((table) => table.startsWith('ledger'))).toEqual([]);
   });
 
-  it('of a former program comes into the tables of this one', async () => {
+  it('from an earlier version loads into the current schema', async () => {
     const former = await inEmbedded(async (queries, exec) => {
       await migrate(queries, exec);
       await exec(`${SIGNER_ROWS}
@@ -91,7 +91,7 @@ describe("a signer's database", () => {
     expect(again.join()).toContain('"followed":false');
   });
 
-  it('that is cut off, lacks a row, or is of a newer program is refused', async () => {
+  it('is refused if it is truncated, lacks a row or comes from a newer version', async () => {
     const lines = await signerLines();
     await expect(load(lines.slice(0, -1))).rejects.toThrow('truncated');
     await expect(load(lines.filter((line) => !line.includes('"t":"audit_heads"')))).rejects.toThrow(
@@ -101,7 +101,7 @@ describe("a signer's database", () => {
     await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer version');
   });
 
-  it('is not loaded over another', async () => {
+  it('is refused by a database that is not empty', async () => {
     const lines = await signerLines();
     const over = inEmbedded(async (queries, exec) => {
       await migrate(queries, exec);
@@ -112,13 +112,13 @@ describe("a signer's database", () => {
   });
 });
 
-describe.skipIf(postgresBinaries() === undefined)('a database of others, in Postgres', () => {
+describe.skipIf(postgresBinaries() === undefined)('a dump of an arbitrary Postgres database', () => {
   const closing: (() => Promise<unknown>)[] = [];
   afterAll(async () => {
     for (const close of closing.reverse()) await close();
   });
 
-  it('comes back with tables, keys, indexes and sequences', async () => {
+  it('round-trips tables, keys, indexes and sequences', async () => {
     const postgres = await TestPostgres.start();
     closing.push(() => postgres.stop());
     const { config } = postgres;

@@ -1,10 +1,10 @@
 /**
- * A database as lines of JSON, from one moment. Rows are the database's own JSON, byte by byte (`row_to_json`), so that no number
- * loses a digit on the way; loading hands them to the database as they are (`json_populate_record`).
+ * Dumps a consistent snapshot of a database as JSON lines. Rows are Postgres's own JSON (`row_to_json`) and are loaded
+ * unparsed (`json_populate_record`), so that no number loses precision.
  */
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** Of a signer, the program has the tables (its migrations); of another database the dump has them. */
+/** The schema of a `signer` dump comes from this program's migrations. A `tables` dump contains its own schema. */
 export type DumpKind = 'signer' | 'tables';
 
 export interface DumpHeader {
@@ -12,7 +12,7 @@ export interface DumpHeader {
   readonly kind: DumpKind;
   /** In an order in which rows can be inserted. */
   readonly tables: readonly string[];
-  /** `tables` only: what makes the tables, and what is added when the rows are in. */
+  /** `tables` only: the SQL to run before and after inserting the rows. */
   readonly before?: readonly string[];
   readonly after?: readonly string[];
   /** `signer` only: number of the newest migration. */
@@ -21,12 +21,15 @@ export interface DumpHeader {
 
 const ROWS_AT_ONCE = 500;
 
-/** What the ledger observer keeps can be read from the chain again, and is the most of what there is. Gateways register again. */
+/**
+ * Tables left out of the dump. The ledger tables are the largest and can be rebuilt from the chain. Gateways register
+ * again.
+ */
 const REBUILT = /^ledger_|^gateways$/;
 
 /**
- * @param queries of one transaction with isolation REPEATABLE READ, READ ONLY (see `begin`)
- * @param write takes lines, newlines included, and is waited for
+ * @param queries a transaction that began with BEGIN_DUMP
+ * @param write receives lines, including newlines, and is awaited
  */
 export async function dumpDatabase(queries: Queries, kind: DumpKind, write: (lines: string) => unknown): Promise<void> {
   const tables = await tablesInOrder(queries, kind);
@@ -40,7 +43,7 @@ export async function dumpDatabase(queries: Queries, kind: DumpKind, write: (lin
   await write(`${JSON.stringify({ end: counts })}\n`);
 }
 
-/** First statement of the transaction that is dumped: all of it is one moment's. */
+/** The first statement of a dump's transaction, which makes it a consistent snapshot. */
 export const BEGIN_DUMP = 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY';
 
 async function rows(queries: Queries, table: string, write: (lines: string) => unknown): Promise<number> {
@@ -59,12 +62,12 @@ async function rows(queries: Queries, table: string, write: (lines: string) => u
   return count;
 }
 
-/** A row's line begins with this, then come the row and a closing brace. */
+/** The start of a row's line, followed by the row and a closing brace. */
 function rowPrefix(table: string): string {
   return `{"t":${JSON.stringify(table)},"r":`;
 }
 
-/** Tables of the schema, those that others refer to first. */
+/** Lists the schema's tables, referenced tables first. */
 async function tablesInOrder(queries: Queries, kind: DumpKind): Promise<string[]> {
   const found = await queries.query<{ name: string }>(
     `SELECT c.relname AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -94,7 +97,7 @@ async function version(queries: Queries): Promise<number> {
   return Number(row?.version ?? 0);
 }
 
-/** SQL that makes the tables of a schema that we do not know: columns, sequences, keys, indexes. */
+/** Builds the SQL that recreates an unknown schema: columns, sequences, keys and indexes. */
 async function definitions(
   queries: Queries,
   tables: readonly string[],
@@ -137,7 +140,7 @@ async function definitions(
   return { before, after };
 }
 
-/** An SQL name. */
+/** Quotes an SQL identifier. */
 export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

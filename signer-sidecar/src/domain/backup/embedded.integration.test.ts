@@ -24,7 +24,7 @@ import { databaseFile } from '../../server/companion/database-file.ts';
 import { type Companion, startCompanion } from '../../server/companion/server.ts';
 import { backupFiles } from './sources.ts';
 
-/** Path of H2's jar; Java has to be there, too. */
+/** Path of H2's jar. Java must be installed too. */
 const h2Jar = process.env.H2_JAR;
 const folder = mkdtempSync(join(tmpdir(), 'quorum-embedded-'));
 const file = (name: string) => join(folder, name);
@@ -33,7 +33,7 @@ const h2 = join(data, 'tessera.mv.db');
 const MEBIBYTE = 1024 * 1024;
 let companion: Companion;
 
-/** Files with the certificate of a role of the organization. */
+/** Writes the certificate files for one role of the organization. */
 async function certified(authority: Awaited<ReturnType<typeof createAuthority>>, role: string) {
   const { certificatePem, keyPem } = await issueCertificate({
     authority,
@@ -96,7 +96,7 @@ async function taken() {
 }
 
 describe('an embedded database', () => {
-  it('is waited for while its manager starts, and taken as a whole once nobody writes to it', async () => {
+  it('is awaited while Tessera starts, and copied whole once writes stop', async () => {
     const block = Buffer.alloc(MEBIBYTE, 7);
     const writes = (async () => {
       for (let count = 0; count < 20; count++) {
@@ -111,7 +111,7 @@ describe('an embedded database', () => {
   }, 60_000);
 
   it.skipIf(h2Jar === undefined)(
-    'of H2 itself (H2_JAR), read while rows come in, has every row up to some moment',
+    'of real H2 (H2_JAR) is a consistent snapshot when copied during inserts',
     async () => {
       rmSync(h2, { force: true });
       const shell = (folderOf: string) => {
@@ -145,7 +145,7 @@ describe('an embedded database', () => {
         const { stdout } = spawnSync('java', [...shell(restored), '-sql', count], { encoding: 'utf8' });
         const [found, last] = /(\d+) *\| *(\d+)/.exec(stdout)!.slice(1).map(Number);
         expect(found, stdout).toBe(last);
-        // what H2 was given in its last second it may not have written yet
+        // H2 may not have flushed the rows of its last second.
         expect(found).toBeGreaterThan(before - 10);
       } finally {
         manager.kill('SIGKILL');
@@ -155,11 +155,11 @@ describe('an embedded database', () => {
     120_000,
   );
 
-  it('that is written to while it is read is never taken for whole', async () => {
+  it('fails the read when the file is modified during it', async () => {
     writeFileSync(h2, Buffer.alloc(3 * MEBIBYTE));
     const read = (await databaseFile(data))!;
     const got: Uint8Array[] = [];
-    // in place, as H2 does: its size stays
+    // Write in place, as H2 does, so that the size is unchanged.
     const database = openSync(h2, 'r+');
     await expect(
       (async () => {
@@ -173,7 +173,7 @@ describe('an embedded database', () => {
     expect(got.length).toBe(1);
   });
 
-  it('is given to backups alone, who get nothing else', async () => {
+  it('is served only to the backup role, which gets no other endpoint', async () => {
     const ask = async (role: string, path: string) => {
       const agent = new Agent({ connect: { ...pem(role), servername: 'localhost' } });
       const { statusCode, body } = await request(`${manager().url}${path}`, { dispatcher: agent });

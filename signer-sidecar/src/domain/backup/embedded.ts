@@ -1,6 +1,6 @@
 /**
- * The embedded database of a transaction manager on trial: H2 itself, out of the manager's own image, reads every row of it with the
- * password that the backup has. Before that it is unpacked here, and after it judged.
+ * Restore test of Tessera's embedded database. This module unpacks the database and evaluates the result. In between,
+ * H2 from Tessera's own image reads every row with the password from the backup.
  */
 import {
   createReadStream,
@@ -20,9 +20,9 @@ import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.t
 import { trialFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
 import { linesOf } from './lines.ts';
 
-/** What H2 writes: the whole database as SQL. */
+/** H2's output: the whole database as SQL. */
 const ROWS = 'rows.sql.gz';
-/** How H2 says that it cannot open or read a database; other words are of a trial that did not take place. */
+/** H2's error for a database that it cannot open or read. Any other failure means that the test did not run. */
 const REFUSED = /org\.h2\.jdbc\.Jdbc\w*Exception: .*/;
 const DISK_FULL = /No space left on device/;
 
@@ -30,8 +30,8 @@ const damaged = (manager: string, why: string) =>
   new BackupError('RestoreFailed', `the embedded database of ${manager} cannot be restored: ${why}`);
 
 /**
- * Unpacks the databases of these managers out of an archive as it lies at the destination, each into a folder of its name.
- * @param directory in memory, since what is in it was decrypted
+ * Unpacks the databases of these Tesseras from the stored archive, each into a folder with its name.
+ * @param directory must be memory-backed, because it receives decrypted data
  * @throws BackupError RestoreFailed when a database or its password is not in the archive
  */
 export async function unpackDatabases(
@@ -74,7 +74,7 @@ export async function unpackDatabases(
   }
 }
 
-/** An argument file of Java for H2's program that writes a database as SQL. */
+/** Builds a Java argument file for H2's Script tool, which exports a database as SQL. */
 function readerArguments(folder: string, password: string): string {
   const url = `jdbc:h2:${folder}/tessera;MODE=Oracle`;
   const login = ['-url', url, '-user', 'sa', '-password', password];
@@ -84,9 +84,9 @@ function readerArguments(folder: string, password: string): string {
 }
 
 /**
- * What H2 made of the database of a manager. All of it is removed then: its room is for the next trial.
- * @returns how many rows were read
- * @throws BackupError RestoreFailed with H2's own words; BackupFailed when it did not get to read
+ * Evaluates H2's export of a Tessera database, then deletes the folder to free memory for the next test.
+ * @returns the number of rows read
+ * @throws BackupError RestoreFailed with H2's message, or BackupFailed if H2 could not run
  */
 export async function judgeDatabase(directory: string, manager: string): Promise<number> {
   const folder = join(directory, manager);
@@ -108,7 +108,10 @@ export async function judgeDatabase(directory: string, manager: string): Promise
   }
 }
 
-/** Each table says how many rows it has, and all of them must have been read. Tessera makes its tables at its first start. */
+/**
+ * Counts the exported rows and compares them with each table's reported count. Tessera creates its tables at its first
+ * start, so a database without tables is damaged.
+ */
 async function countRows(manager: string, file: string): Promise<number> {
   let [tables, told, rows] = [0, 0, 0];
   for await (const line of linesOf(createReadStream(file).pipe(createGunzip()))) {
@@ -117,7 +120,7 @@ async function countRows(manager: string, file: string): Promise<number> {
       tables += 1;
       told += Number(count);
     }
-    // long values stand in a table of the script's own
+    // The script keeps large values in a helper table.
     if (line.startsWith('INSERT INTO ') && !line.startsWith('INSERT INTO SYSTEM_LOB_STREAM')) rows += 1;
   }
   if (tables === 0) throw damaged(manager, 'it contains no tables');

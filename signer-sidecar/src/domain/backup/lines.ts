@@ -1,4 +1,4 @@
-/** Lines of a stream, read when they are asked for: node:readline loses what comes before somebody iterates. */
+/** Reads a stream's lines on demand. node:readline loses lines that arrive before iteration starts. */
 export async function* linesOf(source: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let rest = '';

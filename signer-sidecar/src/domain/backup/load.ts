@@ -4,15 +4,15 @@ import { type DumpHeader, quoted } from './dump.ts';
 const ROWS_AT_ONCE = 200;
 
 interface LoadOptions {
-  /** Brings an empty database to the tables of the signer; given the exec of the same transaction. */
+  /** Creates the signer's schema in an empty database, in the same transaction as `exec`. */
   readonly migrate: () => Promise<unknown>;
   readonly exec: (sql: string) => Promise<unknown>;
 }
 
 /**
- * Loads a dump into an empty database, all in the caller's transaction.
- * @returns rows by table, as counted in the database afterwards
- * @throws Error when the dump is cut off, of a newer program, or the database holds something already
+ * Loads a dump into an empty database, in the caller's transaction.
+ * @returns the row count per table after loading
+ * @throws Error if the dump is truncated or from a newer version, or the database is not empty
  */
 export async function loadDatabase(
   queries: Queries,

@@ -69,11 +69,11 @@ const check = (changes: Record<string, StoredData | undefined> = {}) => {
   return checkObjects(new Map(stored.map(([name, data]) => [`objects/${name}.json`, data])), config);
 };
 
-it('objects of a backup pass when each gives what the network knows', async () => {
+it("passes when every object matches the network's expected values", async () => {
   await expect(check()).resolves.toBeUndefined();
 });
 
-it('a compressed genesis is checked by its text', async () => {
+it('checks a compressed genesis by its decompressed text', async () => {
   const compressed = (text: string) => ({ 'ConfigMap-genesis': secret({ 'genesis.json.gz': gzipSync(text) }) });
   await expect(check(compressed(GENESIS))).resolves.toBeUndefined();
   await expect(check(compressed('{}'))).rejects.toThrow(/ConfigMap genesis .*SHA-256 \w{64}\b.* [0-9a-f]{12,}$/);
@@ -81,29 +81,29 @@ it('a compressed genesis is checked by its text', async () => {
 
 const otherKey = randomBytes(32);
 it.each<[string, string, StoredData | undefined, RegExp]>([
-  ['an object that is missing', 'Secret-token', undefined, /Secret token \(SignerToken\) .*missing/],
-  ['an object without data', 'Secret-plain', {}, /Secret plain \(TesseraKeys\) .*empty/],
+  ['a missing object', 'Secret-token', undefined, /Secret token \(SignerToken\) .*missing/],
+  ['an empty object', 'Secret-plain', {}, /Secret plain \(TesseraKeys\) .*empty/],
   [
     "another node's key",
     'Secret-member-nodekey',
     secret({ nodekey: '43'.repeat(32) }),
     /Secret member-nodekey .*0x\w{40}\b.* 0x\w{40}$/,
   ],
-  ['no node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), /Secret member-nodekey .*node key/],
+  ['an invalid node key', 'Secret-member-nodekey', secret({ nodekey: 'x' }), /Secret member-nodekey .*node key/],
   [
-    'an authority without its key',
+    'a CA without its key',
     'Secret-organization-ca',
     secret({ 'tls.crt': 'x' }),
     /Secret organization-ca .*certificate/,
   ],
   [
-    "another manager's key",
+    "another Tessera's key",
     'Secret-plain',
     secret({ privateKey: otherKey.toString('base64') }),
     /Secret plain .*\S{43}=.* \S{43}=$/,
   ],
-  ['half a key', 'Secret-plain', secret({ privateKey: 'AAAA' }), /Secret plain .*Tessera key/],
-  ['a sealed key that is damaged', 'Secret-sealed', secret({ 'main.json': '{"v":1}' }), /Secret sealed .*Tessera key/],
+  ['a truncated Tessera key', 'Secret-plain', secret({ privateKey: 'AAAA' }), /Secret plain .*Tessera key/],
+  ['a damaged sealed key', 'Secret-sealed', secret({ 'main.json': '{"v":1}' }), /Secret sealed .*Tessera key/],
   [
     'another genesis',
     'ConfigMap-genesis',
@@ -117,11 +117,11 @@ it.each<[string, string, StoredData | undefined, RegExp]>([
     new RegExp(`Secret token .*${ACCOUNT}`),
   ],
   ['a token without files', 'Secret-token', await token([]), /Secret token .*empty token/],
-])('%s fails it by name', async (_, name, data, words) => {
+])('fails and names the object for %s', async (_, name, data, words) => {
   await expect(check({ [name]: data })).rejects.toThrow(words);
 });
 
-it('nothing of a key is in what it says', async () => {
+it('keeps private keys out of error messages', async () => {
   const text = otherKey.toString('base64');
   await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.toThrow(publicKeyOf(otherKey));
   await expect(check({ 'Secret-plain': secret({ privateKey: text }) })).rejects.not.toThrow(text);

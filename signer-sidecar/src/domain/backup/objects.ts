@@ -1,4 +1,6 @@
-/** What Secrets and ConfigMaps of an archive must give by themselves: a key its public half, a genesis its digest. */
+/**
+ * Checks the Secrets and ConfigMaps of an archive: each key against its public key, and the genesis against its digest.
+ */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
@@ -7,14 +9,14 @@ import { publicKeyOf, sealedKeySchema } from '@quorum-operator/common/formats/se
 import { computeAddress, SigningKey } from 'ethers';
 import { unpack } from '../../adapters/hsm/tar.ts';
 
-/** `data` of an object as the archive has it: of a Secret in base64. */
+/** The `data` of an archived object. A Secret's values are base64. */
 export type StoredData = Readonly<Record<string, string>>;
 type Expected = BackupConfig['expected'];
 
 /**
- * Checks each object that was to be backed up.
+ * Checks each object that the backup should contain.
  * @param stored by path in the archive
- * @throws Error that names the object and what is wrong with it, and shows nothing of a key
+ * @throws Error that names the object and the problem, and contains no private key data
  */
 export async function checkObjects(
   stored: ReadonlyMap<string, StoredData>,
@@ -50,7 +52,7 @@ function text(data: StoredData, key: string): string {
     .trim();
 }
 
-/** The key gives the address, and the identity among peers, by which the network knows the node. */
+/** Checks that the node key matches the node's address and enode ID. */
 function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number], data: StoredData): void {
   const key = text(data, 'nodekey');
   if (!/^[0-9a-f]{64}$/i.test(key)) throw new Error(`Secret ${secret} does not contain a valid node key`);
@@ -64,7 +66,10 @@ function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number]
     );
 }
 
-/** A key in the clear gives its public key. A sealed one opens in the HSM alone: here it is whole, and sealed as the key of that name. */
+/**
+ * Checks a Tessera key against its public key. Only the HSM can decrypt a sealed key, so only its format and declared
+ * public key are checked.
+ */
 function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number], data: StoredData): void {
   const sealed = Object.keys(data).find((name) => name.endsWith('.json'));
   let found: string | undefined;
@@ -79,18 +84,21 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
     throw new Error(`Secret ${secret} contains the key of ${found}, but Tessera's public key is ${publicKey}`);
 }
 
-/** The authority can issue: its key is that of its certificate. */
+/** Checks that the CA's private key matches its certificate. */
 function checkAuthority(what: string, data: StoredData): void {
   let fits = false;
   try {
     fits = new X509Certificate(text(data, 'tls.crt')).checkPrivateKey(createPrivateKey(text(data, 'tls.key')));
   } catch {
-    // neither certificate nor key
+    // The certificate or the key is malformed.
   }
   if (!fits) throw new Error(`${what} does not contain a certificate with a matching private key`);
 }
 
-/** Tokens of SoftHSM unpack, and are those with the organization's accounts. Their keys open with the PINs alone. */
+/**
+ * Checks that the token record lists the organization's accounts, and that a SoftHSM archive unpacks. The keys cannot
+ * be checked without the PINs.
+ */
 async function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): Promise<void> {
   const record = text(data, 'token.json').toLowerCase();
   const missing = addresses.find((address) => !record.includes(address.toLowerCase()));

@@ -3,7 +3,7 @@ import type pg from 'pg';
 import { PostgresClient } from '../../adapters/store/postgres-client.ts';
 import { PostgresLogin } from '../../adapters/store/postgres-login.ts';
 
-/** A connection with verify-full, by client certificate or password; not opened yet. */
+/** Creates an unconnected client that uses verify-full and a client certificate or password. */
 export function postgresClient(source: Omit<BackupConfig['databases'][number], 'name'>): pg.Client {
   return new PostgresClient(new PostgresLogin(source));
 }

@@ -80,7 +80,7 @@ beforeAll(async () => {
   await pglite.close();
 }, 180_000);
 
-/** What is in the archive; `undefined` leaves a file out. */
+/** Runs a restore test. `changes` overrides files of the archive, and `undefined` omits one. */
 async function trial(
   changes: Record<string, string | undefined> = {},
   of: Partial<Manifest['archive']> = {},
@@ -111,36 +111,36 @@ async function trial(
   );
 }
 
-describe('a restore that is tried', () => {
-  it('proves keys, database and audit log', async () => {
+describe('the restore test', () => {
+  it('verifies the keys, database and audit log', async () => {
     expect((await trial()).map(({ path }) => path)).toHaveLength(4);
     expect(readdirSync(config.scratchDirectory)).toEqual([]);
   }, 180_000);
 
   it.each<[string, () => Record<string, string | undefined>, string]>([
     [
-      'a Secret that is missing',
+      'a missing Secret',
       () => ({ 'objects/Secret-member-nodekey.json': undefined }),
       'Secret member-nodekey (NodeKeys) is missing',
     ],
     [
-      'a database that is missing',
+      'a missing database',
       () => ({ 'databases/signer-s.ndjson.000000': undefined, 'databases/signer-s.ndjson.000001': undefined }),
       'databases/signer-s.ndjson is missing',
     ],
     [
-      'a database that is cut off',
+      'a truncated database',
       () => ({ 'databases/signer-s.ndjson.000001': database.slice(100).split('\n').slice(0, -2).join('\n') }),
       'truncated',
     ],
     [
-      'an audit log of which an entry was changed',
+      'a modified audit entry',
       () => ({ 'audit/s.ndjson.000000': audit.replace('alice', 'mallo') }),
       'audit/s.ndjson: changed',
     ],
-    ['an audit log that is missing', () => ({ 'audit/s.ndjson.000000': undefined }), 'audit/s.ndjson is missing'],
+    ['a missing audit log', () => ({ 'audit/s.ndjson.000000': undefined }), 'audit/s.ndjson is missing'],
   ])(
-    '%s fails it by name',
+    'fails and names the problem for %s',
     async (_, changes, words) => {
       const withDatabase = words === 'truncated';
       const signers = config.signers.map((signer) => ({
@@ -157,7 +157,7 @@ describe('a restore that is tried', () => {
     180_000,
   );
 
-  it('finds the key of a signer whose name begins as the files of databases do', async () => {
+  it('finds the public key of a signer whose name starts with "signer-"', async () => {
     const signers = config.signers.map((signer) => ({ ...signer, name: 'signer-s', database: false }));
     const files = ['databases/signer-s.ndjson.000000', 'databases/signer-s.ndjson.000001', 'audit/s.ndjson.000000'];
     const changes = {
@@ -167,11 +167,11 @@ describe('a restore that is tried', () => {
     expect(await trial(changes, {}, { ...config, signers })).toHaveLength(2);
   }, 180_000);
 
-  it('an archive that is not the one of its manifest fails it', async () => {
+  it('fails when the archive does not match its manifest', async () => {
     await expect(trial({}, { sha256: 'a'.repeat(64) })).rejects.toThrow(/damaged: .*SHA-256/);
   }, 180_000);
 
-  it('of a database for which there is no room says so, and does not call the backup damaged', async ({ skip }) => {
+  it('reports a lack of space without calling the backup damaged', async ({ skip }) => {
     const scratchDirectory = mkdtempSync(join(tmpdir(), 'quorum-prove-small-'));
     try {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=48m', 'tmpfs', scratchDirectory], { stdio: 'ignore' });

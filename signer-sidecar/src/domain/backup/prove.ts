@@ -1,4 +1,4 @@
-/** Tries a restore: everything is read from the archive as it lies at the destination, and tried. */
+/** The restore test: reads the archive back from the destination and verifies its contents. */
 import { rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -21,7 +21,7 @@ type Expected = Pick<BackupConfig, 'expected' | 'objects' | 'signers' | 'databas
 /**
  * @param archive the encrypted bytes, as read from the destination
  * @returns the archive's index
- * @throws BackupError RestoreFailed that says what could not be restored; BackupFailed when it could not be tried
+ * @throws BackupError RestoreFailed naming what could not be restored, or BackupFailed if the test could not run
  */
 export async function prove(
   archive: AsyncIterable<Uint8Array>,
@@ -53,7 +53,7 @@ class Trials {
   readonly #config: Expected;
   /** By path. */
   readonly #objects = new Map<string, StoredData>();
-  /** By path without the number of the piece. */
+  /** By path without the piece number. */
   readonly #streams = new Map<string, Loading>();
 
   constructor(config: Expected) {
@@ -76,7 +76,7 @@ class Trials {
     }
   }
 
-  /** One after the other: there is to be room for the largest database, and not for all. */
+  /** Starts a stream after the previous one has finished, so that only the largest database must fit in memory. */
   async #begin(stream: string): Promise<Loading> {
     await this.#finish();
     const input = new PassThrough();
@@ -123,12 +123,12 @@ class Trials {
   }
 }
 
-/** Tables are made in the transaction that fills them: so nothing is written twice, to them and to the log of changes. */
+/** With these settings, Postgres skips the WAL for tables created in the transaction that fills them. */
 const SETTINGS = ['wal_level = minimal', 'max_wal_senders = 0'];
-/** Postgres' code for a disk that is full. */
+/** SQLSTATE disk_full. */
 const DISK_FULL = '53100';
 
-/** Into a throw-away database; of a signer, the audit log in it is verified, too. */
+/** Loads a dump into a temporary database. For a signer, also verifies the audit log in it. */
 async function loaded(
   lines: AsyncIterable<string>,
   publicKeys: readonly string[],
@@ -162,7 +162,7 @@ async function audited(lines: AsyncIterable<string>, publicKeys: readonly string
 }
 
 function judge(report: AuditReport, what: string): void {
-  // a log that is younger than its first checkpoint: its chain holds, and nobody has signed for it yet
+  // Accept a log with an intact hash chain that has no checkpoint yet.
   const [fault] = report.faults;
   const unsigned =
     report.checkpoints === 0 && report.faultsTotal === 1 && fault?.what.startsWith('there is no checkpoint');

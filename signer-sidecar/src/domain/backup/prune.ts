@@ -1,4 +1,7 @@
-/** Applies retention after a good backup. Nothing here fails the backup: what cannot be deleted is reported, and tried again next time. */
+/**
+ * Applies retention after a successful backup. A failed deletion is reported and retried next time, and does not fail
+ * the backup.
+ */
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import {
   type Destination,
@@ -11,7 +14,9 @@ import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { MANIFEST_FILE, newestFirst, type Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { expired } from './retention.ts';
 
-/** Backups with a VolumeSnapshot that are deleted in one run: the termination message must name each snapshot. */
+/**
+ * Limit per run on deleted backups that have a VolumeSnapshot, because the termination message must name each snapshot.
+ */
 const MAX_SNAPSHOTS = 10;
 const MAX_FAILURE_LENGTH = 400;
 
@@ -50,7 +55,7 @@ export async function prune(destination: Destination, rules: Rules, current: Sto
   }
 }
 
-/** Goes on after a refusal, because locks expire backup by backup. */
+/** Continues after a refusal, because each backup's object lock expires separately. */
 async function removeEach(
   destination: Destination,
   due: readonly Pick<Stored, 'name' | 'snapshot'>[],

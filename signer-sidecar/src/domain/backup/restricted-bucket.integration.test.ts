@@ -28,7 +28,10 @@ const nameOf = (day: number) => `nightly-202601${String(day).padStart(2, '0')}03
 const folders = () => [...new Set([...objects.keys()].map((key) => key.split('/')[0]!))].sort();
 const keptOf = (outcome: Outcome) => (outcome.ok ? outcome.kept.map(({ name }) => name) : []);
 
-/** A stand-in that answers as Amazon S3 does: a missing key is 403 for a user who may not list, and a locked bucket requires Content-MD5. */
+/**
+ * A stand-in that responds as Amazon S3 does: a missing key is 403 for a user who may not list, and a locked bucket
+ * requires Content-MD5.
+ */
 function answer(method: string, url: URL, md5: unknown, body: Buffer): [number, string | Buffer] {
   const key = url.pathname.replace('/backups/nightly/', '');
   const action = url.searchParams.has('list-type') ? 'LIST' : method === 'HEAD' ? 'GET' : (method as Action);
@@ -157,7 +160,7 @@ it('a backup that lost only its manifest is no longer listed, and its files are 
   expect(folders()).toEqual([nameOf(3)]);
 });
 
-it('without permission to list, the backups that the operator knows are checked by name', async () => {
+it('without permission to list, the backups known to the operator are checked by name', async () => {
   denies = (action) => action === 'LIST' || action === 'DELETE';
   for (const day of [1, 2]) await backup(day);
   objects.delete(`${nameOf(1)}/manifest.json`);
@@ -189,7 +192,7 @@ it('with permission to write only, a backup succeeds unless it needs a restore t
   });
 });
 
-it('however many backups pile up, the outcome fits its share of the termination messages', async () => {
+it('the outcome fits its share of the termination messages with any number of backups', async () => {
   await backup(1);
   const manifest = objects.get(`${nameOf(1)}/manifest.json`)!.toString();
   for (let index = 0; index < 100; index += 1) {
@@ -204,7 +207,7 @@ it('however many backups pile up, the outcome fits its share of the termination 
   expect(JSON.stringify(outcome).length).toBeLessThanOrEqual(12_288 / 5);
 });
 
-it('a backup dated in the future by a fast clock does not pass for the newest', async () => {
+it('a backup dated in the future by a fast clock is not treated as the newest', async () => {
   await backup(1, { time: '2099-01-01T03:00:00Z' });
   await backup(2, { retention: { count: 2 } });
   const destination = openDestination(config.destination);

@@ -8,10 +8,11 @@ interface Retention {
 }
 
 /**
- * Which backups go. The last verified one stays whatever the rules say, and so does the last one whose archive was restored with all that
- * is newer; those whose trial failed do not count towards `count`, so a row of failures pushes nothing good out.
+ * Selects the backups to delete. The last verified backup is always kept, as are the last restored one and everything
+ * newer. Backups that failed their restore test do not count towards `count`, so repeated failures cannot displace good
+ * backups.
  * @param stored in any order
- * @param restoreTest without it nothing is ever proved: the newest `count` stay, and as many restored ones of before
+ * @param restoreTest if false, keeps the newest `count` untested backups, and as many that were restored earlier
  */
 export function expired(
   stored: readonly Stored[],
@@ -27,7 +28,7 @@ export function expired(
     const beyond = (restored: boolean) => sorted.filter((each) => each.restored === restored).slice(count);
     return [...beyond(true), ...beyond(false)].filter(mayGo);
   }
-  // By place and not by time: two backups can be of the same moment, and then only one of them is the last.
+  // Compare positions and not times, because two backups can have the same time.
   const lastRestored = sorted.findIndex(({ restored }) => restored);
   if (lastRestored === -1) return [];
   let restored = 0;

@@ -1,4 +1,4 @@
-/** What a backup consists of, file by file, read when the archive comes to it. */
+/** Produces the files of a backup, each read lazily when the archive reaches it. */
 
 import { isUtf8 } from 'node:buffer';
 import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
@@ -11,10 +11,13 @@ import { Agent, request } from 'undici';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { postgresClient } from './postgres.ts';
 
-/** Streams of unknown length are cut into pieces of this size, since tar asks for sizes first and nothing goes to a disk in the clear. */
+/**
+ * Streams of unknown length are cut into pieces of this size, because tar needs sizes up front and plaintext must not
+ * touch a disk.
+ */
 const PIECE_BYTES = 4 * 1024 * 1024;
 
-/** A manager that starts, or whose database is never left alone, has so long. */
+/** Deadline for copying the embedded database of a Tessera that is starting or constantly writing. */
 const EMBEDDED_MS = 120_000;
 
 /** @throws BackupError SourceUnreadable, naming the source */
@@ -39,7 +42,7 @@ async function* objects(config: BackupConfig): AsyncGenerator<ArchiveFile> {
     const { kind, metadata } = manifest;
     let values: Record<string, Buffer>;
     try {
-      // the names that the kubelet's links begin with are its own
+      // Entries that start with `..` are the kubelet's own.
       const keys = readdirSync(directory).filter((key) => !key.startsWith('..'));
       values = Object.fromEntries(keys.map((key) => [key, readFileSync(join(directory, key))]));
     } catch (error) {
@@ -95,7 +98,7 @@ function agentOf({ serverName, tls }: Pick<EmbeddedSource, 'serverName' | 'tls'>
   });
 }
 
-/** Waits until a door of each signer answers, whatever it answers; one that does not is named by whoever asks it next. */
+/** Waits until a gateway of each signer responds, with any status. A timeout is left for the next request to report. */
 export async function doorsAnswer(signers: readonly SignerSource[], withinMs: number): Promise<void> {
   const until = performance.now() + withinMs;
   for (const signer of signers) {
@@ -134,7 +137,10 @@ async function* doorText(signer: SignerSource, path: string): AsyncGenerator<Uin
   }
 }
 
-/** Asked for again while the file is being written to: then the companion cuts it off. */
+/**
+ * Downloads the embedded database. Retries while the file is being written, because the Tessera sidecar then aborts the
+ * response.
+ */
 async function databaseFile(manager: EmbeddedSource, withinMs = EMBEDDED_MS): Promise<ArchiveFile> {
   const { name, url } = manager;
   const agent = agentOf(manager);
@@ -181,7 +187,7 @@ async function* databaseText(source: BackupConfig['databases'][number]): AsyncGe
   }
 }
 
-/** A writer turned into a stream; the writer waits until what it wrote is taken. */
+/** Turns a write callback into a stream with backpressure. */
 async function* collected(work: (write: (text: string) => Promise<void>) => Promise<void>): AsyncGenerator<Uint8Array> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const writer = writable.getWriter();
@@ -198,7 +204,7 @@ async function* logs(root: string, relative: string): AsyncGenerator<ArchiveFile
     const path = relative === '' ? entry.name : `${relative}/${entry.name}`;
     if (entry.isDirectory()) yield* logs(root, path);
     if (!entry.isFile()) continue;
-    // a file that grows meanwhile is taken as long as it is now
+    // If the file grows during the read, copy only its current length.
     const { size } = statSync(join(root, path));
     const body = size === 0 ? [] : createReadStream(join(root, path), { end: size - 1 });
     yield { path: `logs/${path}`, content: 'Logs', size, body };

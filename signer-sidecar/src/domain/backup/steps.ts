@@ -23,21 +23,24 @@ import { backupFiles, doorsAnswer } from './sources.ts';
 
 const IDENTITY = 'identity';
 
-/** Names that the operator is told of: its status holds so many. */
+/** Maximum number of backup names reported to the operator, which is what its status holds. */
 const MAX_TOLD = 30;
 
-/** A node that was stopped for the copy has so long to come back. */
+/** Deadline for a node that was stopped for the copy to come back. */
 const DOORS_BACK_MS = 600_000;
 
 export const steps: Readonly<
   Record<BackupStep, (config: BackupConfig, destination: Destination) => Promise<Outcome | undefined>>
 > = { copy, write, unpack, prove: tryRestore };
 
-/** The recipients and, for the trial, a key that exists in this pod's memory alone; whoever comes first makes it. */
+/**
+ * Returns the recipients. For the restore test, adds a key that exists only in this pod's memory, created by the first
+ * container that needs it.
+ */
 async function recipientsOf({ recipients, restoreTest, proofDirectory }: BackupConfig): Promise<string[]> {
   if (!restoreTest) return [...recipients];
   const file = join(proofDirectory, IDENTITY);
-  // the container that copies chain data has the user id of geth, and shares the pod's group with the others
+  // Group-readable, because the container that copies chain data runs as geth's user and shares only the pod's group.
   if (!existsSync(file)) writeFileSync(file, await generateX25519Identity(), { mode: 0o640 });
   return [...recipients, await identityToRecipient(readFileSync(file, 'utf8'))];
 }
@@ -68,7 +71,7 @@ export async function unpack(config: BackupConfig, destination: Destination): Pr
 
 export async function write(config: BackupConfig, destination: Destination): Promise<undefined> {
   const recipients = await recipientsOf(config);
-  // the node that was stopped for the copy may be the one whose door is asked now
+  // The backup may need the gateway of the node that was stopped for the copy.
   if (config.chain) await doorsAnswer(config.signers, DOORS_BACK_MS);
   mkdirSync(config.spoolDirectory, { recursive: true });
   const spool = join(config.spoolDirectory, ARCHIVE_FILE);
@@ -110,7 +113,7 @@ export async function write(config: BackupConfig, destination: Destination): Pro
   };
   const chain = join(config.spoolDirectory, CHAIN_FILE);
   await store(destination, manifest, spool, chain);
-  // for the last container, if the credentials may not read
+  // The last container uses this copy if the credentials lack read permission.
   if (!config.restoreTest) writeFileSync(join(config.proofDirectory, MANIFEST_FILE), JSON.stringify(manifest));
   rmSync(spool);
   rmSync(chain, { force: true });
@@ -125,7 +128,7 @@ function spoolFailure(error: NodeJS.ErrnoException): never {
   );
 }
 
-/** The manifest as stored. Without a restore test, credentials that may only write are enough. */
+/** Reads the stored manifest. Without a restore test, write-only credentials are enough. */
 async function readBack(config: BackupConfig, destination: Destination): Promise<Manifest> {
   try {
     return await readManifest(destination, config.name);
@@ -136,7 +139,7 @@ async function readBack(config: BackupConfig, destination: Destination): Promise
   }
 }
 
-/** Reads back what was written, tries it, and only then lets go of what is too old. */
+/** Reads the backup back, runs the restore test, and only then applies retention. */
 async function tryRestore(config: BackupConfig, destination: Destination): Promise<Outcome> {
   const manifest = await readBack(config, destination);
   let restoreTriedAt: string | undefined;
@@ -180,14 +183,14 @@ async function tryRestore(config: BackupConfig, destination: Destination): Promi
 type Success = Extract<Outcome, { ok: true }>;
 
 /**
- * Bytes that the termination message may have: the kubelet divides 12 KiB equally among a pod's containers, and cuts off the rest.
- * The pod has up to five, and one per embedded database.
+ * Size limit of the termination message. The kubelet divides 12 KiB equally among a pod's containers and truncates the
+ * rest. The pod has up to five containers, plus one per embedded database.
  */
 function messageBytes({ embedded }: BackupConfig): number {
   return Math.floor(12_288 / (5 + embedded.length));
 }
 
-/** Names only as many of the kept backups as fit: the operator cannot read a message that was cut off. */
+/** Shortens the list of kept backups to fit, because the operator cannot parse a truncated message. */
 function fitted(outcome: Success, bytes: number): Success {
   const { kept } = outcome;
   for (let count = Math.min(kept.length, MAX_TOLD); ; count -= 1) {

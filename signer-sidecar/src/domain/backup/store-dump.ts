@@ -3,9 +3,9 @@ import type { Store } from '../../adapters/store/store.ts';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 
 /**
- * A dump of the signer's database, of one moment. The embedded database does one thing at a time, so it is read into memory (packed)
- * as fast as it can, and signing waits for that and not for whoever takes the dump.
- * @param write takes lines, newlines included, and is waited for
+ * Dumps a consistent snapshot of the signer's database. The embedded database has one connection, so its dump is first
+ * compressed into memory, and signing does not wait for a slow reader.
+ * @param write receives lines, including newlines, and is awaited
  */
 export async function dumpStore(store: Store, write: (lines: string) => unknown): Promise<void> {
   if (store.kind === 'postgres') {

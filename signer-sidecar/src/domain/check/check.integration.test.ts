@@ -84,7 +84,7 @@ describe('a healthy module', () => {
 });
 
 describe('PINs', () => {
-  it('a wrong PIN is tried once; the token then reports a low count, and it is not tried again', async () => {
+  it('a wrong PIN is tried once, and not again while the token reports a low count', async () => {
     const device = await deviceOf(token, { newSigner: true, accountOnly: true, pins: { account: 'wrong-pin' } });
     const [first, second] = [await check(device.config), await check(device.config)];
     expect(problems(first)).toEqual([expect.stringMatching(/^fail login: .*CKR_PIN_INCORRECT.*user:password/)]);
@@ -99,7 +99,7 @@ describe('PINs', () => {
     expect(device.logins()).toBe(1);
   });
 
-  it('a PIN other than the one that the operator recorded is not tried', async () => {
+  it("a PIN that differs from the operator's recorded fingerprint is not tried", async () => {
     const device = await deviceOf(token, { accountOnly: true });
     writeFileSync(join(device.directory, 'account-pin'), 'another');
     expect((await check(device.config)).pins.account).toBe('untried');
@@ -121,15 +121,27 @@ async function expectFault(...[, options, problem, pin, logins]: Fault): Promise
   expect(JSON.stringify(result)).not.toContain(PINS.account);
 }
 
-describe('a faulty module gets advice, and keeps no object', () => {
+describe('a faulty module', () => {
   const sharedLogin = { oneToken: true, accountOnly: false, pins: { service: PINS.account }, fault: 'no-rsa' };
   it.each<Fault>([
     ['a crash in C_Login', { fault: 'login-crash' }, /^fail login: .*crashed \(SIGKILL\) during C_Login/, 'unknown', 1],
     ['a kill while a test key exists', { fault: 'sign-crash' }, /^fail mechanisms: .*during C_Sign/, 'accepted', 1],
-    ['the final try', { fault: 'final-try' }, /^fail login: .*will lock/, 'untried', 0],
-    ['session keys that are stored', { fault: 'stores-keys' }, /^warn mechanisms: .*ignores CKA_TOKEN/, 'accepted', 1],
-    ['a service PIN that signs', sharedLogin, /^fail separation: service-pin can sign for default/, 'accepted', 2],
-  ])('%s', expectFault);
+    ['a PIN on its final try', { fault: 'final-try' }, /^fail login: .*will lock/, 'untried', 0],
+    [
+      'session keys that persist on the token',
+      { fault: 'stores-keys' },
+      /^warn mechanisms: .*ignores CKA_TOKEN/,
+      'accepted',
+      1,
+    ],
+    [
+      'a service PIN that can sign for an account',
+      sharedLogin,
+      /^fail separation: service-pin can sign for default/,
+      'accepted',
+      2,
+    ],
+  ])('reports %s with advice and leaves no object', expectFault);
 
   it.skipIf(process.env.QUORUM_NIGHTLY !== '1').each<Fault>([
     ['a crash at start', { fault: 'init-crash' }, /^fail load: .*crashed/, 'untried', 0],
@@ -137,28 +149,28 @@ describe('a faulty module gets advice, and keeps no object', () => {
     ['a locked PIN', { fault: 'locked' }, /^fail login: .*is locked.*unlock/, 'untried', 0],
     ['a device error in C_Login', { fault: 'login-error' }, /^fail login: .*CKR_DEVICE_ERROR/, 'unknown', 1],
     ['a rotated account PIN', { pins: { account: 'outdated' } }, /^warn login: .*pin rotate/, 'refused', 1],
-    ['no ECDSA', { fault: 'no-ecdsa' }, /^fail mechanisms: .*CKM_ECDSA/, 'accepted', 1],
-    ['no secp256k1', { fault: 'no-curve' }, /^fail mechanisms: No secp256k1 key.*FIPS/, 'accepted', 1],
-    ['no RSA', { fault: 'no-rsa', accountOnly: false }, /^warn mechanisms: Tessera/, 'accepted', 2],
-    ['no session keys', { fault: 'no-session-keys' }, /^warn mechanisms: .*session keys/, 'accepted', 1],
+    ['missing ECDSA support', { fault: 'no-ecdsa' }, /^fail mechanisms: .*CKM_ECDSA/, 'accepted', 1],
+    ['missing secp256k1 support', { fault: 'no-curve' }, /^fail mechanisms: No secp256k1 key.*FIPS/, 'accepted', 1],
+    ['missing RSA support', { fault: 'no-rsa', accountOnly: false }, /^warn mechanisms: Tessera/, 'accepted', 2],
+    ['missing session key support', { fault: 'no-session-keys' }, /^warn mechanisms: .*session keys/, 'accepted', 1],
     ['failing signatures', { fault: 'sign-error' }, /^fail mechanisms: Signing/, 'accepted', 1],
     ['extractable keys', { fault: 'extractable' }, /^fail attributes: .*CKA_EXTRACTABLE/, 'accepted', 1],
     ['slow signatures', { fault: 'sign-slow' }, /^fail latency: .*signTimeoutSeconds/, 'accepted', 1],
-  ])('%s (QUORUM_NIGHTLY=1)', expectFault);
+  ])('reports %s with advice and leaves no object (QUORUM_NIGHTLY=1)', expectFault);
 
-  it('a working directory that does not exist', async () => {
+  it('reports a missing working directory', async () => {
     const { config } = await deviceOf(token);
     const result = await check({ ...config, environment: { [HSM_WORKING_DIR]: '/nonexistent' } });
     expect(problems(result)).toEqual([expect.stringMatching(/^fail load: .*nonexistent.*spec.module.workingDir/)]);
   });
 
-  it('a hang', async () => {
+  it('reports a hang while loading', async () => {
     const { config } = await deviceOf(token, { fault: 'init-hang' });
     const result = await checkModule(config, { callMs: 200, daemonMs: 0 }, () => {});
     expect(problems(result)).toEqual([expect.stringMatching(/^fail load: .* 0\.2 s/)]);
   });
 
-  it('two missing libraries', async () => {
+  it('reports all missing libraries', async () => {
     const { config, directory } = await deviceOf(token);
     const library = (name: string, ...flags: string[]) =>
       run('gcc', ['-shared', '-x', 'c', '/dev/null', '-o', join(directory, name), ...flags]);

@@ -60,7 +60,7 @@ async function prepareEnvironment({ environment, softhsm }: CheckConfig): Promis
   return { ...environment, SOFTHSM2_CONF: softHsmConfigFile(softhsm.directory) };
 }
 
-/** @returns the tokens that the module shows; undefined when it does not load */
+/** @returns the module's tokens, or undefined if it does not load */
 async function checkLoading({ config, environment, times, emit }: Run): Promise<readonly TokenName[] | undefined> {
   const { report } = stepsOf(emit);
   const daemonMs = config.daemon ? times.daemonMs : 0;

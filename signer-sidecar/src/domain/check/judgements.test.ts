@@ -22,7 +22,7 @@ it.each([
   [{ extractable: true, neverExtractable: false }, false, 'fail'],
   [{ extractable: true, neverExtractable: false }, true, 'pass'],
   [{ extractable: true, sensitive: false }, true, 'fail'],
-])('a key with %j, exportable %s: %s', (changes, exportable, result) => {
+])('a key with %j and exportable %s gets the result %s', (changes, exportable, result) => {
   expect(judgeAttributes({ ...key, ...changes }, exportable)[0]).toBe(result);
 });
 
@@ -31,7 +31,7 @@ it.each([
   [[2, 3, 3_000], 0, /^warn.*signTimeoutSeconds to 12/],
   [[6_000], 0, /^fail/],
   [[2], 16, /^warn.*allows 16 sessions/],
-])('signatures of %j ms on a token with %i sessions', (times, limit, expected) => {
+])('rates signing times of %j ms with a session limit of %i', (times, limit, expected) => {
   expect(judgeLatency(times, limit, { sessions: 64, signTimeoutMs: 5_000 }).join()).toMatch(expected);
 });
 
@@ -40,7 +40,7 @@ it.each([
   ['', 'cannot be loaded: /etc/quorum/hsm/m.so: cannot open shared object file', /^pass/],
   ["libc.so.6: version `GLIBC_2.38' not found (required by m.so)", '', /^fail,.*GLIBC_2\.38/],
   ['\tlibc.musl-x86_64.so.1 => not found', '', /^fail,.* musl\b/],
-])('the loader says %j and %j', (trace, error, expected) => {
+])('evaluates the loader trace %j and the error %j', (trace, error, expected) => {
   expect(judgeLibraries(trace, error).join()).toMatch(expected);
 });
 
@@ -48,7 +48,7 @@ it.each([
   ['m.so: wrong ELF class: ELFCLASS32', false, /spec.module.path/],
   ['C_Initialize: CKR_DEVICE_ERROR', true, /container hsm-daemon/],
   ['C_Initialize: CKR_GENERAL_ERROR', false, /config.mountPath/],
-])('advice for %s', (problem, daemon, expected) => {
+])('gives advice for %s', (problem, daemon, expected) => {
   expect(loadAdvice(problem, daemon)).toMatch(expected);
 });
 
@@ -63,7 +63,7 @@ it.each([
   [{ label: 'twin', serial: '2' }, /^pass.*"2"/],
   [{ label: 'twin' }, /^fail.*spec\.token\.service\.serial/],
   [{ label: 'other' }, /^fail.*reports "hsm" \(serial ""\), "twin"/],
-])('selecting token %j', (wanted, expected) => {
+])('evaluates the token selector %j', (wanted, expected) => {
   expect(selectToken(seen, wanted, 'service', false).judgement.join()).toMatch(expected);
 });
 

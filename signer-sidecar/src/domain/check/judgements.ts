@@ -1,4 +1,4 @@
-/** Turns what the probes saw into results and advice. */
+/** Turns the probes' observations into results and advice. */
 import type { HsmKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { CheckConfig, CheckFinding, TokenRole } from '@quorum-operator/common/contracts/signer-check.ts';
 import { SEPARATION_REMEDY } from '../token/separation.ts';
@@ -6,7 +6,7 @@ import type { TokenName } from './probe-messages.ts';
 
 type Judgement = [result: CheckFinding['result'], message: string, advice?: string];
 
-/** @param exportable the key was generated with CKA_EXTRACTABLE */
+/** @param exportable whether the key was generated with CKA_EXTRACTABLE */
 export function judgeAttributes(key: HsmKeyAttributes, exportable: boolean): Judgement {
   const wrong = Object.entries({
     'CKA_SENSITIVE is not true': !key.sensitive,
@@ -57,7 +57,7 @@ export function judgeLatency(
   return ['pass', message];
 }
 
-/** @param trace what the dynamic loader prints for the module with LD_TRACE_LOADED_OBJECTS */
+/** @param trace the dynamic loader's output for the module with LD_TRACE_LOADED_OBJECTS */
 export function judgeLibraries(trace: string, loadError: string): Judgement {
   const all = (pattern: RegExp, text: string): string[] => [...text.matchAll(pattern)].map((match) => match[1]!);
   const missing = new Set([
@@ -91,7 +91,7 @@ export function loadAdvice(problem: string, daemon: boolean): string {
   return `Check spec.module.config.mountPath, environment, writablePaths and egress, and ${service}.`;
 }
 
-/** The token that the spec selects, or why there is none. */
+/** Finds the token that the spec selects, or explains why there is none. */
 export function selectToken(
   seen: readonly TokenName[],
   wanted: Pick<CheckConfig['account'], 'label' | 'serial'>,
@@ -117,7 +117,7 @@ export function selectToken(
   };
 }
 
-/** What is known before any account key exists. */
+/** Evaluates the separation of logins before any account key exists. */
 export function judgeSeparationWithoutKeys(oneToken: boolean): Judgement {
   if (!oneToken) return ['pass', 'Accounts and the service key use different tokens.'];
   const message = 'Both PINs log in to the same token. The token Job tests their separation once keys exist.';

@@ -17,7 +17,7 @@ const SAMPLING_MS = 3_000;
 const MECHANISMS = { CKM_EC_KEY_PAIR_GEN: pkcs11.CKM_EC_KEY_PAIR_GEN, CKM_ECDSA: pkcs11.CKM_ECDSA };
 const ENABLE_ECDSA = 'Allow ECDSA on curve secp256k1 for this user. FIPS modes often disable this curve.';
 
-/** @param service logged in with the service PIN */
+/** @param service a session logged in with the service PIN */
 export function checkSeparation(service: Session, { account }: CheckConfig, steps: Steps): void {
   if (account.keys.length === 0) return;
   steps.begin('separation', 'the search for account keys');
@@ -96,7 +96,7 @@ function listsMechanisms(slot: Slot, steps: Steps): boolean {
   try {
     listed = slot.lib.C_GetMechanismList(slot.handle);
   } catch {
-    return true; // The signer never asks for the list.
+    return true; // The signer does not need the list.
   }
   const missing = Object.entries(MECHANISMS).flatMap(([name, type]) => (listed.includes(type) ? [] : [name]));
   if (missing.length > 0)
@@ -146,7 +146,7 @@ function timeSignatures(temporary: Session, key: HsmKey, steps: Steps): number[]
   return times;
 }
 
-/** A warning only: accounts work without a sealing key. */
+/** A failure is only a warning, because accounts work without a sealing key. */
 async function checkSealing(temporary: Session, exportable: boolean, steps: Steps): Promise<void> {
   steps.begin('mechanisms', 'RSA key generation and decryption');
   try {

@@ -5,7 +5,7 @@ import { runProbeProcess } from './probe-process.ts';
 export interface CheckTimes {
   /** Deadline of one PKCS#11 call. */
   readonly callMs: number;
-  /** How long a daemon may take to show a token. */
+  /** Deadline for a vendor daemon to make a token visible. */
   readonly daemonMs: number;
 }
 
@@ -16,7 +16,7 @@ export type Loaded =
   | { readonly kind: 'loaded'; readonly description: string; readonly tokens: readonly TokenName[] }
   | { readonly kind: 'failed'; readonly problem: string };
 
-/** Loads the module and lists its tokens, without a login. Tries again for `daemonMs` while the module shows none. */
+/** Loads the module and lists its tokens, without a login. Retries for `daemonMs` while the module reports none. */
 export async function loadModule(
   modulePath: string,
   environment: Readonly<Record<string, string>>,

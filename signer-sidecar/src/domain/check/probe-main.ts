@@ -1,4 +1,4 @@
-/** Entry of the probe process when the sidecar runs from source; in the image it is `main.mjs hsm-probe`. */
+/** Entry point of the probe process when running from source. The image uses `main.mjs hsm-probe`. */
 import { enableCompileCache, flushCompileCache } from 'node:module';
 import { fileURLToPath } from 'node:url';
 

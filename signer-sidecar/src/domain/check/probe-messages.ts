@@ -18,7 +18,7 @@ export type ProbeTask =
   | { readonly kind: 'token'; readonly config: CheckConfig; readonly role: TokenRole; readonly token: TokenName };
 
 export type ProbeEvent =
-  /** A crash or a hang from here on belongs to this step. */
+  /** A crash or hang after this event is attributed to this step. */
   | { readonly kind: 'begin'; readonly step: CheckStep; readonly call: string }
   | { readonly kind: 'finding'; readonly finding: CheckFinding }
   | { readonly kind: 'tokens'; readonly tokens: readonly TokenName[] }
@@ -27,7 +27,7 @@ export type ProbeEvent =
 
 export type Emit = (event: ProbeEvent) => void;
 
-/** How the steps of one token report. */
+/** Reports the progress and findings of one token's steps. */
 export interface Steps {
   begin(step: CheckStep, call: string): void;
   report(step: CheckStep, result: CheckFinding['result'], message: string, advice?: string): void;
