@@ -21,7 +21,7 @@ export interface Node {
   };
 }
 
-/** The QuorumNodes of the example, with what they say. */
+/** The example's QuorumNodes, with their status. */
 export async function quorumNodes(cluster: Cluster): Promise<Node[]> {
   const { stdout } = await cluster.kubectl(['get', 'quorumnodes', '-A', '-o', 'json']);
   const { items } = JSON.parse(stdout) as { items: Node[] };
@@ -52,15 +52,15 @@ export async function validatorPods(cluster: Cluster): Promise<Map<string, PodSt
 }
 
 export interface Watched {
-  /** Most validators that were not Ready at the same moment. */
+  /** Largest number of validators that were not Ready at the same time. */
   readonly mostDown: number;
   /** Organizations in the order in which their validator's pod was replaced. */
   readonly order: string[];
 }
 
 /**
- * Watches the validators' pods until each was replaced and is Ready, or the time is over.
- * @param onReplaced called, and waited for, when a further one was replaced, with how many were
+ * Watches until every validator's pod is replaced and Ready, or throws after `seconds`.
+ * @param onReplaced awaited after each replacement, with the number replaced so far
  */
 export async function watchReplacement(
   cluster: Cluster,
@@ -80,14 +80,14 @@ export async function watchReplacement(
       await onReplaced(order.length);
     }
     if (order.length === before.size && [...now.values()].every(({ ready }) => ready)) return { mostDown, order };
-    await sleep(500); // pods change within seconds
+    await sleep(500); // Pod states last for seconds, so this interval misses none.
   }
   throw new Error(`within ${seconds} s only ${order.join(', ')} were replaced`);
 }
 
 /**
- * Transactions of one account, one a second at least, from before something begins until after it has ended: two users send in turns
- * that overlap, since a client is told beforehand how many to send.
+ * Sends at least one transaction per second from one account, from before `action` starts until after it ends. Two
+ * users send overlapping batches, because each client Job sends a fixed number.
  */
 export async function sendWhile<T>(
   cluster: Cluster,
@@ -105,12 +105,12 @@ export async function sendWhile<T>(
     }
   };
   const first = keepSending('rolling-a');
-  // Both are awaited below, also when what happens fails.
+  // Avoids an unhandled rejection if `action` fails. Both are awaited below.
   first.catch(() => {});
   await sleep((BATCH / 2) * 1_000);
   const second = keepSending('rolling-b');
   second.catch(() => {});
-  await sleep(5_000); // the load is under way; nothing observable marks the middle of a stream
+  await sleep(5_000); // Let the load start. No observable event marks that.
   try {
     const result = await happening();
     over = true;
@@ -122,10 +122,10 @@ export async function sendWhile<T>(
   }
 }
 
-/** Transactions of one turn. */
+/** Transactions per client Job. */
 const BATCH = 30;
 
-/** Sets the verbosity of all validators: a change that restarts them and does nothing else. */
+/** Sets the log verbosity of all validators, a harmless change that restarts them. */
 export async function setVerbosity(cluster: Cluster, verbosity: number): Promise<void> {
   const patch = JSON.stringify({ spec: { logging: { verbosity } } });
   for (const organization of ORGANIZATIONS) {
@@ -143,13 +143,13 @@ export async function setVerbosity(cluster: Cluster, verbosity: number): Promise
   }
 }
 
-/** Number of the last block, asked past door and operator. */
+/** The latest block number, read directly from geth on the organization's member. */
 export async function head(cluster: Cluster, organization: string): Promise<number> {
   const pod = `${organization}-member-0`;
   return Number(await askGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
 }
 
-/** Longest time between two blocks of a range, seconds, by their timestamps. */
+/** Longest time between two consecutive blocks in a range, in seconds. */
 export async function longestGapBetween(
   cluster: Cluster,
   organization: string,
@@ -170,7 +170,10 @@ export async function longestGapBetween(
   return Math.max(...times.slice(1).map((time, index) => time - times[index]!));
 }
 
-/** Tries to have a pod evicted, as a drain does. @returns false when its disruption budget does not allow it. */
+/**
+ * Requests a pod's eviction, as a drain does.
+ * @returns false if its PodDisruptionBudget refuses
+ */
 export async function evict(cluster: Cluster, namespace: string, pod: string): Promise<boolean> {
   const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod, namespace } };
   try {

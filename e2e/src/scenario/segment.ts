@@ -7,8 +7,8 @@ import type { Prober } from './reach.ts';
 import { VAULT_NAMESPACE } from './vault.ts';
 
 /**
- * Has the Consortium prepare the namespace for an organization's transaction managers, and waits for it. It stays when the example is applied
- * again, since it cannot be taken back.
+ * Makes the Consortium create a separate namespace for an organization's Tesseras, and waits for it. The setting cannot
+ * be reverted, so it survives reapplying the example.
  */
 export async function declareSegment(cluster: Cluster, organization: string, namespace: string): Promise<void> {
   const consortium = {
@@ -17,7 +17,7 @@ export async function declareSegment(cluster: Cluster, organization: string, nam
     metadata: { name: CONSORTIUM },
     spec: { organizations: [{ name: organization, transactionManagers: 'Namespace' }] },
   };
-  // by a field manager of its own, so that it adds to what the example says
+  // A separate field manager adds to the example's fields instead of replacing them.
   await cluster.kubectl(['apply', '--server-side', '--field-manager=segment', '-f', '-'], {
     input: JSON.stringify(consortium),
   });
@@ -25,7 +25,7 @@ export async function declareSegment(cluster: Cluster, organization: string, nam
   await cluster.kubectl(['wait', '--for=create', 'configmap/members-ca', '-n', namespace, '--timeout=60s']);
 }
 
-/** What a manager in a namespace of its own has to do with, and what not. Names where there is one, so DNS answers as well. */
+/** Probe targets for a Tessera in a separate namespace. Uses DNS names where possible, which also tests DNS. */
 export function segmentTargets(manager: string, vault: boolean): Record<string, string> {
   const service = (name: string, port: number) => `${name}.svc.cluster.local.:${port}`;
   return {
@@ -42,7 +42,10 @@ export function segmentTargets(manager: string, vault: boolean): Record<string, 
   };
 }
 
-/** Who tries them. @param vault the manager's key is in a vault; else the doors of its signer open it */
+/**
+ * The probing pods and the targets that each may reach.
+ * @param vault whether Tessera's key is in a vault. Otherwise its signer's gateways unseal it.
+ */
 export function segmentProbers(vault: boolean): Prober[] {
   const as = (organization: string, component: 'node' | 'tessera', instance: string) => {
     const program = component === 'node' ? 'goquorum' : 'tessera';
@@ -70,7 +73,7 @@ export function segmentProbers(vault: boolean): Prober[] {
       allowed: ['p2p', 'p2pOfAlpha'],
     },
     { name: 'beside-it', namespace: SEGMENT, allowed: [] },
-    // No policy holds it back: what it reaches shows that there is something to be reached.
+    // No NetworkPolicy restricts this pod, so it proves that the targets are reachable.
     { name: 'client', namespace: CLIENT_NAMESPACE, allowed: ['database', 'api', ...(vault ? ['vault'] : [])] },
   ];
 }

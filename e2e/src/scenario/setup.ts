@@ -6,7 +6,7 @@ import { findParts, type Parts, partsNotice } from '@quorum-operator/tools/demo/
 import type { BuiltImage, ImageTarget } from '@quorum-operator/tools/images/build.ts';
 import type { TestProject } from 'vitest/node';
 
-/** What scenarios find when they start: a cluster with the operator installed, or why there is none. */
+/** The shared cluster with the operator installed, or the reason why there is none. */
 export type Stage =
   | { available: true; cluster: string; local: boolean; images: [ImageTarget, BuiltImage][]; parts: Parts }
   | { available: false; why: string };
@@ -17,13 +17,13 @@ declare module 'vitest' {
   }
 }
 
-/** A name of its own, so that the scenarios run beside a demo. */
+/** Differs from the demo's cluster name, so that both can run at once. */
 const CLUSTER_NAME = process.env.QUORUM_E2E_CLUSTER ?? 'scenarios';
 
 /**
- * One cluster for all scenarios: a local one, or one of kind where that is asked for (QUORUM_E2E_PROVIDER=kind) or there is no root for a local one. With
- * QUORUM_E2E_KEEP=1 it stays for a look around, and is used again by the next run.
- * A machine that cannot have a cluster skips the scenarios by name; a failure to make one where it should work fails them.
+ * Starts one cluster for all scenarios: a local one, or kind with QUORUM_E2E_PROVIDER=kind or without root.
+ * QUORUM_E2E_KEEP=1 keeps it for inspection and reuse.
+ * If the host cannot run a cluster, the scenarios are skipped. If it can and the start fails, they fail.
  */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const output = consoleOutput();
@@ -38,11 +38,11 @@ export default async function setup(project: TestProject): Promise<() => Promise
   for (const notice of partsNotice(parts)) output.line(notice);
   const keep = process.env.QUORUM_E2E_KEEP === '1';
   if (!keep) await (await findCluster(CLUSTER_NAME))?.down();
-  // Scenarios start databases of their own from the Postgres fixture.
+  // Scenarios start their own databases from the Postgres fixture.
   const building = buildNetworkImages(parts, output.line, { also: ['fixture-postgres'] });
   const [cluster] = await Promise.all([
     openCluster({ name: CLUSTER_NAME, prefer, log: output.line }),
-    // A failed build is thrown below, where the cluster is removed.
+    // A build failure is rethrown below, where the cluster is removed.
     building.catch(() => undefined),
   ]);
   try {

@@ -2,7 +2,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { askGeth } from './consensus.ts';
 
-/** Consortium with one organization hosted here, in namespace `<name>-<organization>`. */
+/** A Consortium with one hosted organization, in namespace `<name>-<organization>`. */
 export interface SmallNetwork {
   readonly name: string;
   readonly organization: string;
@@ -10,7 +10,7 @@ export interface SmallNetwork {
 
 export const namespaceOf = ({ name, organization }: SmallNetwork) => `${name}-${organization}`;
 
-/** A validator without signer and transaction manager. */
+/** A validator without a signer or Tessera. */
 export const validator = (of: SmallNetwork, node: string, spec: object = {}) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'QuorumNode',
@@ -32,13 +32,13 @@ export const consortium = ({ name }: SmallNetwork, spec: object) => ({
   spec: { environment: 'Development', ...spec },
 });
 
-/** Makes the namespace as somebody does who has things to put into it before the operator comes. */
+/** Creates the organization's namespace ahead of the operator, as a user does who must put Secrets into it first. */
 export async function makeNamespace(cluster: Cluster, of: SmallNetwork): Promise<void> {
   const labels = { 'quorum-operator.io/consortium': of.name, 'quorum-operator.io/organization': of.organization };
   await applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespaceOf(of), labels } }]);
 }
 
-/** Keys go into the Secrets where the operator looks for them. */
+/** Stores a node key in the Secret from which the operator reads it. */
 export async function bringKey(cluster: Cluster, of: SmallNetwork, node: string, nodekey: string): Promise<void> {
   const metadata = { name: `${node}-nodekey`, namespace: namespaceOf(of) };
   await applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { nodekey } }]);
@@ -54,7 +54,7 @@ export async function becomeReady(cluster: Cluster, of: SmallNetwork, nodes: rea
   throw new Error(`${stderr}\n${stdout}`);
 }
 
-/** Asks geth of a node itself. */
+/** Calls a node's geth directly. */
 export const ask = <T>(cluster: Cluster, of: SmallNetwork, node: string, method: string, params: unknown[] = []) =>
   askGeth<T>(cluster, namespaceOf(of), `${node}-0`, method, params);
 

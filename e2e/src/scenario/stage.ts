@@ -10,32 +10,32 @@ function available(): Extract<Stage, { available: true }> | undefined {
   return stage.available ? stage : undefined;
 }
 
-/** True where scenarios can run; for `describe.skipIf(!hasCluster())`. */
+/** Whether a cluster is available. For `describe.skipIf(!hasCluster())`. */
 export function hasCluster(): boolean {
   return available() !== undefined;
 }
 
 /**
- * True where scenarios can run that take many minutes, and use the parts that others try as well: in the nightly run, and when `npm test` is told their file. For
- * `describe.skipIf(!hasTime())`.
+ * Whether slow scenarios run: in the nightly run, or when their file is named on the command line. Faster scenarios
+ * cover the same components.
  */
 export function hasTime(): boolean {
   const { QUORUM_NIGHTLY, QUORUM_SCENARIOS_NAMED } = process.env;
   return hasCluster() && (QUORUM_NIGHTLY === '1' || QUORUM_SCENARIOS_NAMED === '1');
 }
 
-/** True where the cluster's machine is this one: its processes, network and audit log can be looked at. */
+/** Whether the cluster runs on this host, so that tests can inspect its processes, network and audit log. */
 export function isLocal(): boolean {
   return available()?.local === true;
 }
 
-/** True when GoQuorum itself runs in the cluster, not the stand-in. */
+/** Whether the cluster runs real GoQuorum instead of the stand-in. */
 export function hasGoQuorum(): boolean {
   const parts = available()?.parts;
   return parts !== undefined && !isStandIn(parts.quorum);
 }
 
-/** True when Tessera itself runs in the cluster, not the stand-in. */
+/** Whether the cluster runs the official Tessera instead of the stand-in. */
 export function hasTessera(): boolean {
   return available()?.parts.tessera.kind === 'official';
 }

@@ -4,8 +4,9 @@ import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { inside } from '@quorum-operator/tools/cluster/local/namespaces.ts';
 
 /**
- * Makes the single node of a local cluster ignore NetworkPolicies, as a CNI does without its policy agent. No API object changes.
- * @returns enforces them again
+ * Makes the single node of a local cluster ignore NetworkPolicies, like a CNI without its policy agent. No API object
+ * changes.
+ * @returns a function that restores enforcement
  */
 export async function stopEnforcingPolicies(cluster: Cluster): Promise<() => void> {
   const status = await localStatus(cluster.name);

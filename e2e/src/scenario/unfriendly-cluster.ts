@@ -25,7 +25,10 @@ export const PULL_SECRET = 'registry';
 /** Namespaces of the platform and of applications. Their pods run on the first Kubernetes node and need no label. */
 export const EXEMPT_NAMESPACES = ['kube-system', DNS.namespace, CLIENT_NAMESPACE];
 
-/** @param client the application's image, the only one that is preloaded */
+/**
+ * Starts the restrictive cluster.
+ * @param client the application's image, the only one that is preloaded
+ */
 export async function openUnfriendly(
   name: string,
   registry: TestRegistry,

@@ -16,7 +16,7 @@ import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 /** The variant of Tessera that reads keys from HashiCorp Vault. */
 const VAULT_VARIANT = 'quorumengineering/tessera:hashicorp-24.4.2';
 
-/** A vault of somebody else's, with one organization's key of a transaction manager in it. */
+/** Namespace of an external Vault that holds one organization's Tessera key. */
 export const VAULT_NAMESPACE = 'payload-vault';
 const NAME = 'vault';
 const HOST = `${NAME}.${VAULT_NAMESPACE}.svc`;
@@ -25,20 +25,20 @@ export const LOGIN = 'vault-login';
 const TRUST = 'vault-trust';
 const ENGINE = 'consortium';
 
-/** Enough to build it, which is done once. */
+/** Long enough for the one-time build of Vault. */
 export const VAULT_TIMEOUT_MS = 1_800_000;
 
-/** `spec.keys[].vault` of a TesseraNode, and what is in the Secret with its credentials. */
+/** A running Vault: `spec.keys[].vault` for a TesseraNode, and the contents of its credentials Secret. */
 export type Vault = Awaited<ReturnType<typeof start>> & {
-  /** `spec.image`: the official variant that reads vaults, where Tessera is the official one. */
+  /** `spec.image` with the official Vault variant of Tessera. Undefined with the stand-in. */
   readonly tessera: string | undefined;
 };
 
 /**
- * Builds it, starts it, and waits until the key is in it. Where Tessera is the official one this happens by itself: nothing else shows
- * that it reads a key out of a vault.
- * @param beside namespace that gets the Secrets with the credentials and the trust store
- * @returns undefined where there is none, which the log says
+ * Builds and starts Vault, and waits until it holds the key. Always runs with the official Tessera, because no other
+ * test shows that it reads a key from Vault.
+ * @param beside namespace that gets the Secrets with the credentials and the truststore
+ * @returns undefined, after logging the reason, if Vault is unavailable
  */
 export async function startVault(
   cluster: Cluster,
@@ -140,12 +140,15 @@ async function start(cluster: Cluster, image: string, beside: string) {
     key: { publicKey: base64(x), hashicorp },
     login,
     privateKey: base64(d),
-    /** Where the vault has the key from, as a search names it. */
+    /** The Secret from which Vault loads the key, as `findKeys` describes it. */
     origin: `Secret ${VAULT_NAMESPACE}/${NAME}, setup.json`,
   };
 }
 
-/** What the vault's owners do, so that none but transaction managers in a namespace reach it. @returns takes it away again */
+/**
+ * Adds a NetworkPolicy that admits only the Tesseras of one namespace to Vault.
+ * @returns a function that deletes the policy
+ */
 export async function guardVault(cluster: Cluster, consumers: string): Promise<() => Promise<void>> {
   const metadata = { name: 'consumers', namespace: VAULT_NAMESPACE };
   const from = [
@@ -176,7 +179,7 @@ function podSpec(image: string): object {
         volumeMounts: [{ name: 'setup', mountPath: '/setup', readOnly: true }],
       },
     ],
-    // it keeps nothing: a vault that is started again is made anew by the same setup
+    // Vault has no persistent storage. After a restart it is set up again from this Secret.
     volumes: [{ name: 'setup', secret: { secretName: NAME, defaultMode: 0o440 } }],
   };
 }

@@ -1,13 +1,13 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
-/** What the platform runs on every machine: its DaemonSet, and the labels of its pods as the chart's values name them. */
+/** A platform DaemonSet that runs on every Kubernetes node, with the pod selector that the chart's values use. */
 export interface Watchers {
   readonly namespace: string;
   readonly daemonSet: string;
   readonly selector: string;
 }
 
-/** Has them run on machines with this label `e2e` alone; null: on all. */
+/** Restricts the DaemonSet to Kubernetes nodes with this value of label `e2e`. Null removes the restriction. */
 export async function moveWatchers(
   cluster: Cluster,
   { namespace, daemonSet }: Watchers,
@@ -17,7 +17,7 @@ export async function moveWatchers(
   await cluster.kubectl(['patch', 'daemonset', daemonSet, '-n', namespace, '-p', JSON.stringify(patch)]);
 }
 
-/** Ids of the containers that are ready, one on each machine. */
+/** IDs of the DaemonSet's ready containers, one per Kubernetes node. */
 export async function readyWatchers(cluster: Cluster, { namespace, selector }: Watchers): Promise<string[]> {
   const ready = 'jsonpath={.items[*].status.containerStatuses[?(@.ready==true)].containerID}';
   const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', selector, '-o', ready]);

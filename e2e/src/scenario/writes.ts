@@ -1,6 +1,6 @@
 import { type AuditEntry, readAuditLog, WRITE_VERBS } from '@quorum-operator/common/test/api-server/audit.ts';
 
-/** Writes of one user since `since`, as the API server logged them: counted where they arrive, not where they are sent. */
+/** One user's write requests since `since`, from the API server's audit log. */
 export async function writesSince(auditLog: string, username: string, since: Date): Promise<AuditEntry[]> {
   const entries = await readAuditLog(auditLog);
   return entries.filter(

@@ -1,7 +1,7 @@
 /**
- * 64 users, two sidecars as processes, one account whose key is in SoftHSM, 5,000 transactions; one sidecar is killed in the
- * middle, and after that either of them at random moments. All are mined once, no nonce is left out, the audit log verifies.
- * crash.integration.test.ts kills at each step, with an HSM in memory that tells what it signed.
+ * 64 users send 5,000 transactions from one SoftHSM account through two gateway processes. One gateway is killed
+ * midway, and then either at random. Every transaction must be mined once, with no nonce gap and a valid audit log.
+ * crash.integration.test.ts kills at individual steps, with an in-memory HSM that records what it signed.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -32,9 +32,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import.meta.url));
 const USERS = 64;
 const TRANSACTIONS = 5_000;
-/** At random moments. */
+/** Number of kills at random moments. */
 const KILLS = 12;
-/** A sidecar starts in seconds, and later where both of them do on a busy machine. */
+/** A gateway starts in seconds, but takes longer when both start on a busy host. */
 const PATIENCE_MS = 90_000;
 const receiver = `0x${'b1'.repeat(20)}`;
 
@@ -46,7 +46,7 @@ interface Sidecar {
   agent: Agent;
 }
 
-describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one account, 5,000 transactions', () => {
+describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one account, 5,000 transactions', () => {
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
@@ -55,10 +55,10 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
   let sidecars: [Sidecar, Sidecar];
   let users: TestUser[];
   let enrolling = 0;
-  /** Of all requests, as the users were told. */
+  /** The hash returned for each request. */
   const hashes: string[] = [];
   const processes = new Set<ChildProcess>();
-  // tests that fail before their clean-up leave no process behind
+  // Also kill the gateways if a test fails before its cleanup.
   process.once('exit', killAll);
 
   beforeAll(async () => {
@@ -75,7 +75,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     const begun = await TestUsers.begin(first.port, pki, issuer.token, pin);
     const started = performance.now();
     users = [];
-    // half of them at each: passwords are derived in one thread a sidecar
+    // Enrol half of the users at each gateway, because a gateway derives passwords in a single thread.
     const enrolHalf = async (at: Sidecar, from: number) => {
       for (let index = from; index < USERS; index += 2) {
         users.push(await begun.enrol(`user-${index}`, 'rpc://eth_*', at.port));
@@ -125,7 +125,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     return { name, port, ops, process: child, agent };
   }
 
-  /** As a careful client does it: the same request with the same key, at the other sidecar when one does not answer. */
+  /** Sends a transaction, retrying with the same idempotency key at the other gateway if one does not respond. */
   async function send(user: TestUser, key: string, first: number): Promise<{ hash: string; again: number }> {
     const fields = { from: token.record.keys[0]!.address, to: receiver, gas: '0x5208' };
     const started = performance.now();
@@ -145,7 +145,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     }
   }
 
-  test('one sidecar killed in the middle: all mined once, no gap, the audit log verifies', async () => {
+  test('mines every transaction once, without a nonce gap, when a gateway is killed midway', async () => {
     const { address } = token.record.keys[0]!;
     let repeated = 0;
     let next = 0;
@@ -173,7 +173,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     expect(killedAt).toBeGreaterThan(0);
     expect(hashes).toHaveLength(TRANSACTIONS);
     const { rows, requests, report } = await expectAllMinedOnce();
-    // the one that was killed had its part in it
+    // Both gateways, including the killed one, must have handled a share.
     for (const { name } of sidecars) {
       expect(requests.filter(({ node }) => node === name).length).toBeGreaterThan(TRANSACTIONS / 20);
     }
@@ -190,7 +190,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     );
   }, 300_000);
 
-  test(`either of them killed at random moments, ${KILLS} times: the same`, async () => {
+  test(`mines every transaction once when either gateway is killed at random, ${KILLS} times`, async () => {
     const before = hashes.length;
     let kills = 0;
     let repeated = 0;
@@ -222,7 +222,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     );
   }, 300_000);
 
-  /** By the database, by the blocks, and by the audit log. */
+  /** Checks the database, the blocks and the audit log. */
   async function expectAllMinedOnce() {
     const { address, publicKey } = token.record.keys[0]!;
     expect(new Set(hashes).size).toBe(hashes.length);
@@ -253,7 +253,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     return { rows, requests, report };
   }
 
-  /** By the blocks themselves, whatever any database says. */
+  /** Checks the blocks only, independently of the database. */
   async function expectOnChainOnce(): Promise<void> {
     const head = Number(await chain.rpc('eth_blockNumber'));
     const seen = new Map<string, number>();
@@ -266,13 +266,13 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two sidecars, one a
     expect(hashes.filter((hash) => seen.get(hash) !== 1)).toEqual([]);
   }
 
-  /** An export of the sidecar that lives: all that is covered by checkpoints, and what came after the last one. */
+  /** Exports the audit log from the first gateway, including entries after the last checkpoint, and verifies it. */
   async function verified(publicKey: string) {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
     const send = { method: 'GET', path: '/audit?tail=true&limit=1000', client };
     let reply: Reply | undefined;
     await until(async () => {
-      reply = await post(sidecars[0].ops, pki, '', send).catch(() => undefined); // it may have just started
+      reply = await post(sidecars[0].ops, pki, '', send).catch(() => undefined); // The gateway may have just restarted.
       return reply?.status === 200;
     });
     return verifyAudit(reply!.text.trimEnd().split('\n'), { publicKey });

@@ -1,7 +1,7 @@
 /**
- * A signer in a process of its own that ends itself with SIGKILL after a number of steps, a step being whatever it does
- * outside itself: a statement, a commit, a signature, a question to the node or the transaction manager; before and after.
- * Requests come and answers go over the channel to the parent.
+ * A signer process that kills itself with SIGKILL after a given number of steps. A step is counted before and after
+ * each external action: a SQL statement, a commit, a signature, or a call to the node or Tessera.
+ * Requests and responses use the IPC channel to the parent.
  */
 import { appendFileSync } from 'node:fs';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -19,13 +19,13 @@ import { pino } from 'pino';
 
 export interface CrashConfig {
   seed: number;
-  /** Steps until the end; absent: lives on. */
+  /** Steps until the SIGKILL. If absent, the process keeps running. */
   steps?: number;
   database: Extract<DatabaseConfig, { kind: 'postgres' }>;
   node: string;
   tessera: { name: string; url: string; tls: { caFile: string; certFile: string; keyFile: string } };
   chainId: number;
-  /** File that gets each digest that is signed, a line each. */
+  /** File to which each signed digest is appended, one per line. */
   signed: string;
 }
 
@@ -67,7 +67,7 @@ class CrashingStore implements Store {
     return between(() => this.#store.query<Row>(sql, parameters));
   }
 
-  /** Its last step inside is the one right before COMMIT. */
+  /** The last step inside the transaction comes just before COMMIT. */
   transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
     return between(() =>
       this.#store.transaction((queries) =>

@@ -1,4 +1,7 @@
-/** Whatever moment a sidecar dies in: every request that was accepted is mined exactly once in the end, and every signature has an audit entry. */
+/**
+ * Kills a signer at random steps. Every accepted request must be mined exactly once, and every signature must have an
+ * audit entry.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -15,14 +18,14 @@ import { LocalTessera } from '../goquorum/local-tessera.ts';
 import type { CrashAnswer, CrashConfig, CrashRequest } from './crash-child.ts';
 
 const child = fileURLToPath(new URL('./crash-child.ts', import.meta.url));
-/** Each run is another one; a failure names its seed. */
+/** Differs per run. The suite's title shows it, for reproducing a failure. */
 const SEED = Number(process.env.CRASH_SEED ?? Date.now() % 1_000_000);
 const REQUESTS = 60;
 const CRASHES = 14;
 const AT_ONCE = 6;
 const receiver = `0x${'ee'.repeat(20)}`;
 
-/** mulberry32: enough to choose moments by. */
+/** mulberry32, a small seeded PRNG. */
 function generator(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -34,7 +37,7 @@ function generator(seed: number): () => number {
 }
 
 describe.skipIf(postgresBinaries() === undefined)(
-  `a sidecar that is killed at random steps (CRASH_SEED=${SEED})`,
+  `a signer that is killed at random steps (CRASH_SEED=${SEED})`,
   () => {
     const hsm = new MemoryHsm(SEED);
     const random = generator(SEED);
@@ -74,7 +77,7 @@ describe.skipIf(postgresBinaries() === undefined)(
     });
 
     const marker = (index: number) => `0x${(0xa0_0000 + index).toString(16).padStart(64, '0')}`;
-    /** Every third one is private. */
+    /** Every third request is private. */
     const isPrivate = (index: number) => index % 3 === 2;
     const request = (index: number): CrashRequest => ({
       key: `request-${index}`,
@@ -105,7 +108,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       return started;
     }
 
-    /** Asks for what has no answer yet until all have one or the process is dead. */
+    /** Sends all unanswered requests, until each has a response or the process has died. */
     async function work(sidecar: ChildProcess, answers: Map<string, Set<string>>): Promise<void> {
       const open = [...Array(REQUESTS).keys()].map(request).filter(({ key }) => !answers.has(key));
       const ended = once(sidecar, 'exit').then(() => 'ended' as const);
@@ -129,18 +132,18 @@ describe.skipIf(postgresBinaries() === undefined)(
       await Promise.all(Array.from({ length: AT_ONCE }, worker));
     }
 
-    test('every accepted request is mined once: public ones and private ones', async () => {
-      /** Hashes that the user was told, by key. */
+    test('mines every accepted public and private request exactly once', async () => {
+      /** Hashes returned to the user, by idempotency key. */
       const answers = new Map<string, Set<string>>();
       let crashes = 0;
       let died = 0;
       while (answers.size < REQUESTS || crashes < CRASHES) {
-        // once all are answered, its repair loop alone makes steps: a dozen a second
+        // Once all requests are answered, only the repair loop takes steps, about a dozen per second.
         const longest = answers.size < REQUESTS ? 400 : 40;
         const sidecar = await start(crashes < CRASHES ? 1 + Math.floor(random() ** 2 * longest) : undefined);
         await work(sidecar, answers);
         if (crashes < CRASHES && sidecar.exitCode === null && sidecar.signalCode === null) {
-          // all are answered: what is left of its steps goes to what it does by itself
+          // All requests are answered. Let the repair loop use up the remaining steps.
           await Promise.race([once(sidecar, 'exit'), new Promise((resolve) => setTimeout(resolve, 15_000).unref())]);
         }
         if (sidecar.signalCode === 'SIGKILL') died += 1;
@@ -182,7 +185,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(digests.filter((digest) => !told.has(digest))).toEqual([]);
     }, 240_000);
 
-    /** Of the account, with what private ones carry as their party sees it. */
+    /** The account's mined transactions, with private payloads resolved as a party sees them. */
     async function transactionsOnChain(): Promise<{ hash: string; nonce: number; payload: string }[]> {
       const head = Number((await ask<string>(node, 'eth_blockNumber')).result);
       const found: { hash: string; nonce: number; payload: string }[] = [];

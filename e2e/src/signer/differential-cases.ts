@@ -4,32 +4,32 @@ import { CHAIN_ID, rpc } from '@quorum-operator/signer-sidecar/test/gateway/door
 import type { DifferenceId } from '@quorum-operator/tools/generate/method-differences.ts';
 import { Interface, id, toQuantity } from 'ethers';
 
-/** What is on the chain. The node and the gateway both have the key of `from`. */
+/** Addresses and hashes on the test chain. The node and the gateway both have the key of `from`. */
 export interface Scene {
   from: string;
   token: string;
   privateToken: string;
-  /** Of the token's deployment. */
+  /** Hash of the token's deployment. `raw`, `block` and `blockHash` refer to it too. */
   hash: string;
   raw: string;
   block: string;
   blockHash: string;
   privateHash: string;
-  /** Of a transaction that loops until it has no gas. */
+  /** Hash of a transaction that loops until it runs out of gas. */
   loopHash: string;
-  /** Signed, and never valid. */
+  /** Signed transactions that are never valid. */
   rawWithPrice: string;
   rawPrivate: string;
 }
 
 export interface Case {
-  /** A string is sent as it is. */
+  /** The request. A string is sent verbatim. */
   body: unknown;
   /** Each call has a new result, such as a hash or an id, so only the form of the result is compared. */
   fresh?: true;
-  /** Not in a batch or over a WebSocket. */
+  /** Send only as a single HTTP request, not in a batch or over a WebSocket. */
   alone?: true;
-  /** `gives` must match the gateway's response as JSON. */
+  /** A documented difference. `gives` must match the gateway's response as JSON. */
   differs?: { id: DifferenceId; gives: RegExp };
 }
 
@@ -195,7 +195,7 @@ function signing({ from, token, privateToken, raw, rawWithPrice, rawPrivate }: S
     differs('gasPrice', /price.* 0/i, same('eth_sendRawTransaction', rawWithPrice)),
     differs('rawPrivate', INVALID, same('eth_sendRawTransaction', rawPrivate)),
     differs('wording', INVALID, same('eth_sendRawPrivateTransaction', 'xyz', { privateFor: [] })),
-    // Last, since they change the pool.
+    // These come last, because they change the transaction pool.
     { ...fresh('eth_sendTransaction', { from, to: NOBODY }), alone: true },
     differs('nonceAhead', /nonce too high/, { ...send({ nonce: toQuantity(999) }), alone: true }),
   ];

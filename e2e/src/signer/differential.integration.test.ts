@@ -1,4 +1,7 @@
-/** The same requests to real GoQuorum and to a gateway in front of it. docs/reference/methods.md lists the differences that may appear. */
+/**
+ * Sends the same requests to real GoQuorum and to a gateway in front of it. Only the differences in
+ * docs/reference/methods.md may appear.
+ */
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
@@ -37,7 +40,7 @@ interface Response {
   body: Reply['body'];
 }
 
-/** Numbers above 2^53 keep their digits, and what differs from run to run is masked. */
+/** Parses a response. Keeps the digits of IDs above 2^53, and masks values that differ between runs. */
 function read(status: number, text: string, { fresh }: Case): Response {
   const masked = text.replace(/"id":(\d{16,})/, '"id":"digits $1"').replace(/"time":"[^"]*"/g, '"time":""');
   const body =
@@ -49,7 +52,7 @@ function read(status: number, text: string, { fresh }: Case): Response {
 
 const textOf = (body: unknown) => (typeof body === 'string' ? body : JSON.stringify(body));
 
-/** Takes away the two differences of `/` that apply to any error, and notes them. */
+/** Removes the two differences that apply to every error at `/`, and records them in `observed`. */
 function withoutReleasedShapes({ status, body }: Response, seen: Set<DifferenceId>): Response {
   if (typeof body?.error?.data?.reason !== 'string') return { status, body };
   seen.add('errorData');
@@ -216,7 +219,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     expect(await atGateway('eth_getFilterLogs', ofGateway[0])).toEqual(await atNode('eth_getFilterLogs', ofNode[0]));
   });
 
-  test('every difference is declared, and every declared one is seen', async () => {
+  test('every observed difference is documented, and every documented one is observed', async () => {
     const seen = new Set<DifferenceId>();
     const faults: string[] = [];
     for (const one of casesOf(scene)) {
@@ -231,7 +234,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     expect([...seen].sort()).toEqual(Object.keys(DIFFERENCES).sort());
   });
 
-  /** @returns what is wrong */
+  /** Sends one case to GoQuorum and to the gateway. Returns a description of any undocumented difference. */
   async function compare(one: Case, path: string, way: string, seen: Set<DifferenceId>): Promise<string | undefined> {
     const expected = await direct(one);
     const given = await ways[way]!(path, one);
@@ -244,7 +247,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
       const sameCode = expected.body?.error?.code === actual.body?.error?.code && expected.status === actual.status;
       if (differs.id !== 'wording' || sameCode) return void seen.add(differs.id);
     }
-    // A block or a transaction came between the two requests.
+    // Retry if a block or a transaction arrived between the two requests.
     if (!declared && !isDeepStrictEqual(await direct(one), expected)) return compare(one, path, way, seen);
     return `GoQuorum ${JSON.stringify(expected).slice(0, 300)}, gateway ${JSON.stringify(given).slice(0, 400)}`;
   }

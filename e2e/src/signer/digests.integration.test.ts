@@ -1,4 +1,4 @@
-/** Signatures over 10,000 random digests, as the signer gives them out, against the EVM itself: its own ecrecover. */
+/** Verifies the signer's signatures over 10,000 random digests with the EVM's ecrecover. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ import { Anvil } from '../../fixtures/quorum/anvil.ts';
 import type { Genesis } from '../../fixtures/quorum/genesis.ts';
 
 const COUNT = 10_000;
-/** As many to a call; code that makes a contract may have 48 KiB. */
+/** Signatures per call. Init code is limited to 48 KiB. */
 const AT_ONCE = 256;
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
@@ -42,14 +42,14 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(token.directory, { recursive: true, force: true }));
 
-test('all are low-s, and half of them have either parity', () => {
+test('all signatures are low-s, with evenly distributed parity', () => {
   expect(items).toHaveLength(COUNT);
   for (const { signature } of items) expect(BigInt(signature.s)).toBeLessThanOrEqual(HALF_ORDER);
   const odd = items.filter(({ signature }) => signature.yParity === 1).length;
-  expect(Math.abs(odd - COUNT / 2)).toBeLessThan(300); // six standard deviations
+  expect(Math.abs(odd - COUNT / 2)).toBeLessThan(300); // Six standard deviations.
 });
 
-test('the EVM recovers the account from each', async () => {
+test("anvil's ecrecover returns the account for every signature", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-digests-'));
   const genesis = { config: { chainId: 83210 }, timestamp: 1, gasLimit: 60_000_000, alloc: {} } as unknown as Genesis;
   const anvil = await Anvil.start(
@@ -68,7 +68,7 @@ test('the EVM recovers the account from each', async () => {
 
 const binary = process.env.GOQUORUM_BIN;
 describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
-  test('recovers the account from each', async () => {
+  test('ecrecover returns the account for every signature', async () => {
     const network = await LocalNetwork.start(binary!, { validators: 1 });
     try {
       const [node] = network.nodes;
@@ -90,12 +90,12 @@ async function expectAccepted(call: Call): Promise<void> {
     }
   }
   expect(wrong).toEqual([]);
-  // and the EVM would say so: another digest is another account
+  // Control: another digest must recover another account.
   const [{ signature }] = items as [Item];
   expect(await recover(call, [{ digest: randomBytes(32), signature }])).not.toEqual([address]);
 }
 
-/** Runs ecrecover (the precompiled contract 1) for each, in one call that makes a contract of the answers. */
+/** Runs ecrecover (precompile 1) on each item in one contract creation call, which returns the addresses. */
 async function recover(call: Call, some: readonly Item[]): Promise<string[]> {
   const data = `0x${Buffer.concat([loop(some.length), ...some.map(input)]).toString('hex')}`;
   const answer = (await call('eth_call', [{ data, gas: '0x1c9c380' }, 'latest'])) as string;
@@ -109,7 +109,7 @@ function input({ digest, signature: { r, s, yParity } }: Item): Buffer {
   return Buffer.concat([digest, v, Buffer.from(r.slice(2), 'hex'), Buffer.from(s.slice(2), 'hex')]);
 }
 
-/** EVM code that copies what follows it to memory and calls contract 1 with each 128 bytes of it. */
+/** EVM code that copies the data after it to memory and calls precompile 1 on each 128 bytes. */
 function loop(count: number): Buffer {
   const three = (value: number) => value.toString(16).padStart(6, '0');
   const two = (value: number) => value.toString(16).padStart(4, '0');
@@ -118,7 +118,7 @@ function loop(count: number): Buffer {
     [
       `62${three(length)} 61${two(size)} 6000 39`, // CODECOPY(0, size, length)
       '6000 5b', // i = 0; JUMPDEST
-      `6020 81 6005 1b 62${three(length)} 01`, // 32 bytes of answer at length + 32 i
+      `6020 81 6005 1b 62${three(length)} 01`, // 32 bytes of output at length + 32 i
       '6080 83 6007 1b', // 128 bytes of input at 128 i
       '6001 5a fa 50', // STATICCALL(1)
       `6001 01 80 61${two(count)} 11 60${start.toString(16).padStart(2, '0')} 57`, // while (count > ++i)
@@ -127,5 +127,5 @@ function loop(count: number): Buffer {
       .join('')
       .replaceAll(' ', '');
   const size = code(0, 0).length / 2;
-  return Buffer.from(code(size, 12), 'hex'); // JUMPDEST is the byte behind 4 + 3 + 2 + 1 + 2
+  return Buffer.from(code(size, 12), 'hex'); // The JUMPDEST is at offset 4 + 3 + 2 + 1 + 2.
 }

@@ -15,7 +15,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openStore } from '../../fixtures/tessera/store.ts';
 
-/** Path of H2's jar; Java has to be there, too. */
+/** Path of H2's jar. The tests also need Java. */
 const h2Jar = process.env.H2_JAR;
 const PASSWORD = 'a "password" \\ of H2';
 const ROWS = 3;
@@ -53,7 +53,7 @@ it('the Job prefers amd64 nodes only if it runs the official Tessera image', () 
   expect(job(observation).affinity).toBeUndefined();
 });
 
-it('the Job opens an embedded database with the image of its manager, which sees nothing but that', () => {
+it("the Job opens an embedded database in its Tessera's image, with only the scratch volume mounted", () => {
   const { initContainers, containers } = job(observation);
   expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['write', 'unpack', 'database-0']);
   const [, unpack, database] = initContainers;
@@ -64,13 +64,13 @@ it('the Job opens an embedded database with the image of its manager, which sees
   expect(job(untried as unknown as BackupObservation).initContainers).toHaveLength(1);
 });
 
-/** Something that runs what Tessera's image is asked for, and makes a database of three rows. */
+/** An H2 implementation that can run the Job's script and create a three-row database. */
 interface Engine {
   readonly name: string;
   readonly there: boolean;
-  /** Where its jars are. */
+  /** Directory of its jars. */
   readonly jars: string;
-  /** Makes `java` in this folder, unless the machine has it. */
+  /** Installs a `java` command in this directory, unless the host's is used. */
   install(folder: string): void;
   make(folder: string): Promise<void> | void;
 }
@@ -90,7 +90,7 @@ const standIn: Engine = {
   },
 };
 const h2: Engine = {
-  name: 'H2 itself (H2_JAR)',
+  name: 'real H2 (H2_JAR)',
   there: h2Jar !== undefined,
   jars: dirname(h2Jar ?? '/'),
   install: () => undefined,
@@ -109,7 +109,7 @@ const h2: Engine = {
   },
 };
 
-describe.each([standIn, h2])('an embedded database on trial with $name', (engine) => {
+describe.each([standIn, h2])('the restore test of an embedded database with $name', (engine) => {
   let folder: string;
   let scratch: string;
 
@@ -120,7 +120,7 @@ describe.each([standIn, h2])('an embedded database on trial with $name', (engine
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  /** What the containers of the Job do, one after the other. */
+  /** Runs the steps of the Job's containers in order, and returns the row count. */
   async function tried({ password = PASSWORD, damage = (file: Buffer) => file, java = true } = {}): Promise<number> {
     await engine.make(join(folder, 'data'));
     const [name] = readdirSync(join(folder, 'data')).filter((file) => file.startsWith('tessera.'));
@@ -142,31 +142,35 @@ describe.each([standIn, h2])('an embedded database on trial with $name', (engine
     return judgeDatabase(scratch, 'box');
   }
 
-  it.skipIf(!engine.there)('is opened with the password of the backup, and its rows are counted', async () => {
+  it.skipIf(!engine.there)('opens the database with the backed-up password and counts its rows', async () => {
     expect(await tried()).toBe(ROWS);
     expect(readdirSync(scratch)).toEqual([]);
   });
 
-  it.skipIf(!engine.there)('fails it when it opens with another password', async () => {
+  it.skipIf(!engine.there)('fails with RestoreFailed for a wrong password', async () => {
     const wrong = { reason: 'RestoreFailed', message: expect.stringContaining('Wrong user name or password') };
     await expect(tried({ password: 'another' })).rejects.toMatchObject(wrong);
   });
 
-  it.skipIf(!engine.there)('fails it when it is damaged', async () => {
+  it.skipIf(!engine.there)('fails with RestoreFailed for a damaged database', async () => {
     const damage = (file: Buffer) => Buffer.from(file).fill(0, file.length / 8);
     await expect(tried({ damage })).rejects.toMatchObject({ reason: 'RestoreFailed' });
   });
 
-  it.skipIf(!engine.there)('says so when the image has no Java, and does not call the backup damaged', async () => {
+  it.skipIf(!engine.there)('fails with BackupFailed, not RestoreFailed, when the image has no Java', async () => {
     const untried = { reason: 'BackupFailed', message: expect.stringMatching(/Java.*H2/) };
     await expect(tried({ java: false })).rejects.toMatchObject(untried);
   });
 });
 
 it.each([
-  ['itself', { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' }, /^(?!.*Secret).*box.*missing/],
-  ['its password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, /box-database .*missing/],
-])('an embedded database of which the archive lacks %s fails the trial', async (_, contents, words) => {
+  [
+    'the database',
+    { 'objects/Secret-box-database.json': '{"data":{"password":"eA=="}}' },
+    /^(?!.*Secret).*box.*missing/,
+  ],
+  ['the password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, /box-database .*missing/],
+])('the restore test of an embedded database fails when the archive lacks %s', async (_, contents, words) => {
   const identity = await generateX25519Identity();
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
   const files = async function* (): AsyncGenerator<ArchiveFile> {
@@ -180,9 +184,9 @@ it.each([
 });
 
 it.each([
-  ['no table, as H2 makes a new one,', 'CREATE USER IF NOT EXISTS "SA";', /no tables/],
-  ['fewer rows than it has', '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);', /\b2 rows.* 1\b/],
-])('an embedded database in which H2 reads %s fails the trial', async (_, sql, words) => {
+  ['no tables, as in a newly created database', 'CREATE USER IF NOT EXISTS "SA";', /no tables/],
+  ['fewer rows than it counts', '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);', /\b2 rows.* 1\b/],
+])('the restore test of an embedded database fails when H2 dumps %s', async (_, sql, words) => {
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
   mkdirSync(join(scratch, 'box'));
   writeFileSync(join(scratch, 'box', 'exit'), '0\n');

@@ -1,6 +1,7 @@
 /**
- * Two gateway processes with one account in SoftHSM, under load, while a streaming replica of their Postgres is promoted. They log in with a
- * password. A TCP relay stands in for the database's host name. The blocks say what was mined, whatever the database says.
+ * Promotes a streaming Postgres replica while two gateway processes sign for one SoftHSM account under load. They log
+ * in with a password, and a TCP relay stands in for the database's host name. Results are checked against the blocks,
+ * not the database.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -49,7 +50,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
   describe.skipIf(!runs || !postgresBinaries() || (pool && !hasPgBouncer()))(`failover of Postgres ${name}`, () => {
     const cleanUps: (() => unknown)[] = [];
     const gateways: { port: number; ops: number; process: ChildProcess }[] = [];
-    /** The hash that each request was answered with. Its number is its data and its idempotency key. */
+    /** The hash returned for each request number. The number is also the request's data and idempotency key. */
     const acknowledged = new Map<number, string>();
     let requests = 0;
     let pki: TestPki;
@@ -138,7 +139,9 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       return reply?.body as { result?: string; error?: { data: { reason: string; retryable?: boolean } } } | undefined;
     }
 
-    /** Repeats the request with its key, at both gateways in turn, for as long as the errors say so. */
+    /**
+     * Repeats the request with its idempotency key, alternating between the gateways, while the errors are retryable.
+     */
     async function send(number: number, first: number): Promise<string> {
       const deadline = performance.now() + PATIENCE_MS;
       for (let attempt = first; ; attempt += 1) {
@@ -192,7 +195,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       primary = replica;
     }
 
-    /** Also repeats each request since `from` at the gateway that did not get it first. */
+    /** Checks the blocks. First repeats each request since `from` at the other gateway, expecting the same hash. */
     async function expectEachMinedOnce(from: number): Promise<void> {
       const numbers = [...acknowledged.keys()].sort((a, b) => a - b);
       for (const number of numbers.slice(from)) expect(await send(number, number + 1)).toBe(acknowledged.get(number));
@@ -219,13 +222,13 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       };
     }
 
-    test('with synchronous replication nothing is lost or doubled', async () => {
+    test('with synchronous replication no transaction is lost or duplicated', async () => {
       const { replica, link } = await startReplica('sync');
       await underLoad(async () => {
         await morePass();
         const before = [...acknowledged.values()];
         await promote(replica, link);
-        // Before any gateway could restore something.
+        // Check before any gateway can restore lost rows.
         const stored = await replica.sql<{ hash: string }>('SELECT hash FROM transactions', 'managed');
         expect(stored.map(({ hash }) => hash)).toEqual(expect.arrayContaining(before));
         endpoint.target = replica.config.port;
@@ -239,7 +242,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       for (const number of acknowledged.keys()) expect(audit.text).toContain(`"selector":"${toBeHex(number, 4)}"`);
     }, 300_000);
 
-    test('with asynchronous replication nothing is doubled, and the audit log records what it lost', async () => {
+    test('with asynchronous replication no transaction is duplicated, and the audit log records its gap', async () => {
       await setStandbys('');
       const from = acknowledged.size;
       const { replica, link } = await startReplica('async');
@@ -252,7 +255,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
         const lost = before.filter(([, hash]) => !stored.some((row) => row.hash === hash));
         expect(lost.length).toBeGreaterThan(PHASE / 2);
 
-        // One gateway reaches the new primary late, and the other is asked to repeat its requests meanwhile.
+        // Delay one gateway's connection to the new primary, and meanwhile repeat one of its requests at the other.
         gateways[1]!.process.kill('SIGSTOP');
         endpoint.target = replica.config.port;
         const [number, hash] = lost.findLast(([number]) => number % 2 === 1)!;

@@ -1,4 +1,7 @@
-/** `kubectl quorum query` at a real door, the SQL views, and LogQL over the shipped lines, asked about a load that is known. */
+/**
+ * Checks that `kubectl quorum query` on a real gateway, the SQL views and LogQL over the shipped lines agree on a known
+ * load.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,9 +33,9 @@ const networks = {
     SealedChain.start({ validators: 4, members: 1, periodMs: 1_000, requestTimeoutMs: 2_000 }),
 };
 
-describe.each(Object.entries(networks))('%s: what the ledger says of a known load', (name, start) => {
+describe.each(Object.entries(networks))('%s: ledger queries on a known load', (name, start) => {
   const isReal = name.startsWith('real');
-  if (isReal && binary === undefined) return void test.skip('questions, views and LogQL agree', () => {});
+  if (isReal && binary === undefined) return void test.skip('queries, SQL views and LogQL agree', () => {});
   const [alice, bob, carol] = [Wallet.createRandom(), Wallet.createRandom(), Wallet.createRandom()];
   const lower = ({ address }: { address: string }) => address.toLowerCase();
   const folder = mkdtempSync(join(tmpdir(), 'ledger-agreement-'));
@@ -52,9 +55,13 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     store = new EmbeddedStore('memory://', silent);
     const absent = network.nodes[3]!;
     await network.until('block 1', 60, async () => (await network.blockNumber(node)) >= 1);
-    await network.stop(absent, 'SIGTERM'); // rounds are given up
+    await network.stop(absent, 'SIGTERM'); // Causes round changes.
     const seen = await network.blockNumber(node);
-    await network.until('four blocks without it', 180, async () => (await network.blockNumber(node)) >= seen + 4);
+    await network.until(
+      'four blocks without the fourth validator',
+      180,
+      async () => (await network.blockNumber(node)) >= seen + 4,
+    );
     await network.run(absent);
     await network.until('block 3, and four peers', 120, async () => {
       const peers = await network.call<unknown[]>(node, 'admin_peers');
@@ -89,14 +96,14 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     for (const question of QUESTIONS) logged.set(question, logql(texts, example(question), { since, until: until_ }));
   }, 900_000);
 
-  /** The load, after which a member leaves. */
+  /** Sends the known load, then stops a member. */
   async function load(node: Network['nodes'][0]): Promise<void> {
     await sendKnownLoad(network, { alice, bob, carol });
     const saidOf = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;
     await until(() => saidOf('peer_connected') >= 4, 120_000);
     await network.stop(network.nodes[4]!, 'SIGTERM');
     await until(() => saidOf('peer_lost') > 0, 120_000);
-    // the range ends in the past, so that nothing is added to it between two questions
+    // End the range in the past, so that it does not change between two queries.
     const end = (await network.blockNumber(node)) + 3;
     const observed = async () =>
       Number((await door.metrics.registry.getSingleMetric('quorum_ledger_block')!.get()).values[0]?.value);
@@ -108,8 +115,8 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
       ]);
       return Number(timestamp) * 1000;
     };
-    until_ = new Date((await timeOf(end)) + 500); // Loki's ranges hold their end, those of SQL do not
-    since = new Date((await timeOf(0)) + 1000); // after genesis
+    until_ = new Date((await timeOf(end)) + 500); // Loki's ranges include their end. SQL ranges do not.
+    since = new Date((await timeOf(0)) + 1000); // Excludes the genesis block.
   }
 
   afterAll(async () => {
@@ -152,7 +159,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
   const numbers = (rows: readonly Record<string, unknown>[], key: string, column: string) =>
     Object.fromEntries(rows.map((row) => [row[key] as string, Number(row[column])]));
 
-  test('accounts', async () => {
+  test("accounts counts each sender's public, private and failed transactions", async () => {
     const { rows } = await cli('accounts');
     const of = (wallet: { address: string }) => rows.find(({ account }) => account === lower(wallet));
     expect(of(alice)).toMatchObject({ transactions: 5, public: 5, private: 0, contracts: 0, failed: 0 });
@@ -165,7 +172,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     }
   });
 
-  test('nodes', async () => {
+  test('nodes lists the validators and marks the stopped member inactive', async () => {
     const { rows } = await cli('nodes');
     const validators = rows.filter(({ kind }) => kind === 'validator');
     expect(validators.map(({ member }) => member).sort()).toEqual([
@@ -190,7 +197,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     ).toEqual(numbers(validators, 'subject', 'blocks'));
   });
 
-  test('rates', async () => {
+  test('rates gives transactions per minute for each account', async () => {
     const { rows } = await cli('rates');
     const direct = await sql('rates');
     expect(numbers(direct, 'account', 'public_per_minute')).toEqual(numbers(rows, 'account', 'public_per_minute'));
@@ -203,7 +210,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     expect(bobs.private_per_minute).toBeCloseTo((3 * 60) / bobs.seconds, 2);
   });
 
-  test('contracts: those that failed are none', async () => {
+  test('contracts counts deployments, excluding failed ones', async () => {
     const { rows } = await cli('contracts');
     const contracts = numbers(rows, 'kind', 'contracts');
     expect(contracts).toMatchObject({ public: 2 });
@@ -211,7 +218,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     expect(contracts.private).toBe(1);
   });
 
-  test('connections', async () => {
+  test('connections lists every peer and the lost connection', async () => {
     const { rows } = await cli('connections');
     expect(rows.map(({ member }) => member).sort()).toEqual(['member-0', 'validator-1', 'validator-2', 'validator-3']);
     for (const row of rows)
@@ -220,7 +227,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     expect((await sql('connections')).length).toBe(4);
   });
 
-  test('consensus', async () => {
+  test('consensus counts blocks, commits, round changes and missed turns', async () => {
     const { rows } = await cli('consensus');
     const all = rows.find(({ validator }) => validator === 'all')!;
     const others = rows.filter(({ validator }) => validator !== 'all');
@@ -240,7 +247,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
     ).toEqual(rounds);
   });
 
-  describe('the examples in LogQL over the shipped lines say the same', () => {
+  describe('the documented LogQL examples', () => {
     const samples = (question: Question, label: string, only: Record<string, string> = {}) =>
       Object.fromEntries(
         logged
@@ -249,7 +256,7 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
           .map(({ labels, value }) => [labels[label] ?? '', value]),
       );
 
-    test.each(['public', 'private'])('accounts, rates: %s transactions', async (kind) => {
+    test.each(['public', 'private'])('match the accounts and rates queries for %s transactions', async (kind) => {
       const answer = (await cli('accounts')).rows;
       const some = (counts: Record<string, number>) =>
         Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
@@ -262,37 +269,37 @@ describe.each(Object.entries(networks))('%s: what the ledger says of a known loa
       expect(Object.fromEntries(rates)).toEqual(some(numbers((await cli('rates')).rows, 'account', kind)));
     });
 
-    test('nodes', async () => {
+    test('match the nodes query', async () => {
       const validators = (await cli('nodes')).rows.filter(({ kind }) => kind === 'validator');
       expect(samples('nodes', 'proposer')).toEqual(numbers(validators, 'subject', 'blocks'));
     });
 
-    test('contracts', async () => {
+    test('match the contracts query', async () => {
       expect(samples('contracts', 'kind')).toEqual(numbers((await cli('contracts')).rows, 'kind', 'contracts'));
     });
 
-    test('connections', async () => {
+    test('match the connections query', async () => {
       const lines = logged.get('connections')!.lines.map(({ event, member }) => [event, member]);
       const of = (event: string) => lines.filter(([one]) => one === event).map(([, member]) => member);
       expect(of('peer_connected').sort()).toEqual((await cli('connections')).rows.map(({ member }) => member).sort());
       expect(of('peer_lost')).toEqual(['member-0']);
     });
 
-    test('consensus', async () => {
+    test('match the consensus query', async () => {
       const validators = (await cli('consensus')).rows.filter(({ validator }) => validator !== 'all');
       expect(samples('consensus', 'proposer')).toEqual(numbers(validators, 'validator', 'round_changes'));
     });
   });
 
-  test('a token without the scope, a range that is none, a question that is none', async () => {
+  test('refuses a token without the scope, an invalid limit and an unknown query', async () => {
     await expect(cli('accounts', [], 'other-token')).rejects.toThrow('ledger:read');
     await expect(cli('accounts', ['--limit', '0'])).rejects.toThrow('limit');
     await expect(cli('prices')).rejects.toThrow(/unknown.* prices/);
   });
 
-  test('a rescan asked for by name leaves the answers as they are', async () => {
+  test('a rescan leaves the results unchanged', async () => {
     const before = await cli('accounts');
-    await expect(cli('rescan', ['0', '5'])).rejects.toThrow('JSON'); // prints a sentence, not JSON
+    await expect(cli('rescan', ['0', '5'])).rejects.toThrow('JSON'); // It prints a sentence, which `cli` fails to parse as JSON.
     await until(async () => {
       const rows = await store.query(`SELECT id FROM ledger_scans WHERE kind = 'rescan' AND done_at IS NOT NULL`);
       return rows.length === 1;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 
 describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
-  'real GoQuorum (GOQUORUM_BIN): blocks of %s',
+  'real GoQuorum (GOQUORUM_BIN): seals of %s blocks',
   (algorithm) => {
     let network: LocalNetwork;
     let chain: Upstream;
@@ -26,7 +26,7 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
     const header = async (number: number) =>
       (await chain.call('eth_getBlockByNumber', [hexOf(number), false])) as RpcHeader;
 
-    test('say who proposed and who committed, as istanbul_getSignersFromBlock does', async () => {
+    test('give the same proposer and committers as istanbul_getSignersFromBlock', async () => {
       for (let number = 0; number <= 6; number += 1) {
         const sealing = readSealing(await header(number));
         expect(sealing).toMatchObject({ algorithm });
@@ -45,7 +45,7 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
       }
     });
 
-    test('cannot be forged: a changed field, a changed proposer, seals of another block', async () => {
+    test('are rejected after a change to a header field or to extraData', async () => {
       const [one, other] = [await header(3), await header(4)];
       expect(readSealing({ ...one, stateRoot: `0x${'12'.repeat(32)}` }).fault).toBe('hash');
       expect(readSealing({ ...one, timestamp: other.timestamp }).fault).toBe('hash');

@@ -38,7 +38,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Lines of a door, with a checkpoint of the HSM at the end, and its audit entry in a real database. */
+/** A gateway's chained log lines, sealed by HSM checkpoints that have audit entries in a real database. */
 async function sealedLines(): Promise<string[]> {
   const lines: string[] = [];
   const stream = {
@@ -70,13 +70,13 @@ function verify(lines: readonly string[], from?: 'middle') {
   return verifier.end();
 }
 
-describe('lines in a chain', () => {
+describe('chained log lines', () => {
   let lines: string[];
   beforeEach(async () => {
     lines ??= await sealedLines();
   });
 
-  test('are JSON as before, hold no secret, and verify; so do a collector’s copies, and lines that come twice', () => {
+  test('are valid JSON without secrets, and verify also when wrapped by a collector or repeated', () => {
     expect(lines.every((line) => JSON.parse(line).chain.writer === 'demo/alpha/alpha-member/1')).toBe(true);
     expect(lines.join('\n')).not.toContain('CANARY');
     expect(verify(lines)).toMatchObject({ ok: true, lines: 7, checkpoints: 2, repeated: 0 });
@@ -102,20 +102,20 @@ describe('lines in a chain', () => {
       (all) => all.with(5, all[5]!.replace('{', '{"x":1,')),
       /changed|checkpoint: line/,
     ],
-    ['a line left out', (all) => all.toSpliced(2, 1), /missing[^;]*line 3/],
-    ['the first line left out', (all) => all.slice(1), /missing[^;]*line 1/],
-    ['two lines in another order', (all) => [all[1]!, all[0]!, ...all.slice(2)], /missing before|moved/],
+    ['a missing line', (all) => all.toSpliced(2, 1), /missing[^;]*line 3/],
+    ['a missing first line', (all) => all.slice(1), /missing[^;]*line 1/],
+    ['two swapped lines', (all) => [all[1]!, all[0]!, ...all.slice(2)], /missing before|moved/],
     [
-      'a line of its own put in',
+      'an inserted line',
       (all) => all.toSpliced(1, 0, all[0]!.replace('door open', 'nothing')),
       /changed: [^;]*same number/,
     ],
     [
-      'a checkpoint of another key',
+      'an altered checkpoint signature',
       (all) => all.with(3, all[3]!.replace(/"signature":"0x../, '"signature":"0x11')),
       /signature|changed/,
     ],
-  ])('%s is found', (_, change, what) => {
+  ])('verification detects %s', (_, change, what) => {
     const report = verify(change([...lines]));
     expect(report.ok).toBe(false);
     expect(report.faults.map((fault) => fault.what).join('; ')).toMatch(what);
@@ -123,10 +123,10 @@ describe('lines in a chain', () => {
 
   test.each<[string, number, (lines: string[]) => string[]]>([
     ['all lines', 0, (all) => all],
-    ['no line', 1, () => []],
-    ['a line without its chain', 1, (all) => [all[0]!.replace(/,"chain":.*$/, '}')]],
+    ['no lines', 1, () => []],
+    ['a line without its chain field', 1, (all) => [all[0]!.replace(/,"chain":.*$/, '}')]],
     ['lines before the first checkpoint', 1, (all) => all.slice(0, 3)],
-  ])('kubectl quorum logs verify of a file with %s: exit code %i', async (_, code, part) => {
+  ])('kubectl quorum logs verify on a file with %s exits with %i', async (_, code, part) => {
     const file = join(folder, 'door.log');
     writeFileSync(
       file,
@@ -138,7 +138,7 @@ describe('lines in a chain', () => {
   });
 });
 
-describe('sealed files', () => {
+describe('sealed log files', () => {
   const paths = () => ({ logs: join(folder, 'logs'), backup: join(folder, 'backup') });
   const seal = (now = new Date()) => sealLogs({ ...paths(), key: exporter.privateKey, retentionDays: 30, now });
   const check = () => verifyLogs([paths().backup], { publicKeys: [exporter.publicKey] });
@@ -147,7 +147,7 @@ describe('sealed files', () => {
     appendFileSync(join(paths().logs, 'alpha', name), text);
   };
 
-  test('take what is new, whole lines only, of any program; and verify', async () => {
+  test('contain only new, complete lines of any program, and verify', async () => {
     put('geth.log', 'one\ntwo\nthr');
     expect(seal()).toBe(1);
     expect(seal()).toBe(0);
@@ -163,7 +163,7 @@ describe('sealed files', () => {
     expect(await check()).toMatchObject({ ok: true, segments: 3, lines: 5, unchained: 5 });
   });
 
-  test('a run that was cut off in its piece or in its entry is repeated', async () => {
+  test('recover from a run that was interrupted while writing a segment or its manifest entry', async () => {
     put('geth.log', 'one\n');
     seal();
     const { backup } = paths();
@@ -174,7 +174,7 @@ describe('sealed files', () => {
     const entry = readFileSync(manifest, 'utf8').slice(before.length);
     for (const left of ['', entry.slice(0, 100), entry.slice(0, -1)]) {
       writeFileSync(manifest, before + left);
-      // the piece is another file then: nobody but root may write to one that is there
+      // The segment must be replaced by a new file, because only root can write to an existing one.
       const old = join(folder, `old-${left.length}`);
       linkSync(piece, old);
       chmodSync(old, 0o600);
@@ -185,7 +185,7 @@ describe('sealed files', () => {
     }
   });
 
-  test('a rotated file goes on under its new name, and the old name begins anew however long it is', async () => {
+  test('follow a rotated file under its new name, and read its replacement from the start', async () => {
     const rotate = (name: string) => {
       renameSync(join(paths().logs, 'alpha', 'geth.log'), join(paths().logs, 'alpha', name));
       put('geth.log', `after ${name}, longer than what was sealed\n`);
@@ -200,7 +200,7 @@ describe('sealed files', () => {
     expect(await check()).toMatchObject({ ok: true, segments: 4, lines: 4 });
   });
 
-  test('one changed byte, one piece or entry that is gone, another key: each is found', async () => {
+  test('fail verification for a changed byte, a missing segment or entry, or another key', async () => {
     for (const text of ['one\n', 'two\n', 'three\n']) {
       put('geth.log', text);
       seal();
@@ -220,7 +220,7 @@ describe('sealed files', () => {
     expect((await check()).faults.map(({ what }) => what).join()).toMatch(/missing[^,]*entry 2/);
   });
 
-  test('pieces older than is kept go, and what is left still verifies', async () => {
+  test('drop segments past the retention period, and the rest still verifies', async () => {
     put('geth.log', 'one\n');
     seal(new Date(Date.now() - 40 * 86_400_000));
     put('geth.log', 'two\n');
@@ -230,7 +230,7 @@ describe('sealed files', () => {
     expect((await check()).faults.map(({ what }) => what).join()).toContain('no checkpoint');
   });
 
-  test('kubectl quorum logs verify: exit code 0, and 1 when anything is wrong', async () => {
+  test('kubectl quorum logs verify exits with 0 for intact files and 1 for changed ones', async () => {
     put('geth.log', 'one\n');
     seal();
     const args = ['verify', paths().backup, '--public-key', exporter.publicKey];

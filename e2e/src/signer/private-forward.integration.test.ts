@@ -1,4 +1,7 @@
-/** An organization's doors and private transactions: a validator's, a member's with the transaction manager, a signer's without node. */
+/**
+ * Tests private transactions at three gateways of one organization: a validator's, a member's with Tessera, and a
+ * signer's without a node.
+ */
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
@@ -22,7 +25,7 @@ const log = pino({ level: 'silent' });
 const receiver = `0x${'cc'.repeat(20)}`;
 const hex = (text: string) => `0x${Buffer.from(text).toString('hex')}`;
 
-describe('private transactions through the doors of an organization', () => {
+describe("private transactions through an organization's gateways", () => {
   const hsm = new MemoryHsm(1_234);
   const { address } = hsm.account;
   let network: TestNetwork;
@@ -67,7 +70,7 @@ describe('private transactions through the doors of an organization', () => {
         { lookMs: 200, ...(signs ? { hsm, store } : {}) },
       );
     const manager = { name: tessera.name, url: tessera.url, tls: tessera.tls };
-    // the member's door does not sign, so that whatever works here works through it and not by it
+    // The member's gateway does not sign, so every success here comes from forwarding.
     ofMember = await open('alpha-member', 'Member', { upstream: at(member), tessera: manager }, false);
     const doors = [{ name: 'alpha-member', url: `https://localhost:${ofMember.ports.door}`, tessera: tessera.name }];
     writeFileSync(pki.file('doors.json'), JSON.stringify({ doors }));
@@ -110,10 +113,10 @@ describe('private transactions through the doors of an organization', () => {
   }
 
   test.each([
-    ["a validator's door", () => ofValidator],
+    ["a validator's gateway", () => ofValidator],
     ['a signer without a node', () => ofSigner],
   ])(
-    '%s gives the payload to the member, and the transaction through it',
+    '%s forwards the payload and the transaction to the member',
     async (name, door) => {
       const secret = hex(`a secret at ${name}`);
       const { result, error } = await asked(door(), 'eth_sendTransaction', { input: secret, privateFor: [] });
@@ -130,14 +133,14 @@ describe('private transactions through the doors of an organization', () => {
     60_000,
   );
 
-  test('public ones and what users read go without a node, too', async () => {
+  test('a signer without a node also serves public transactions and reads', async () => {
     const { result, error } = await asked(ofSigner, 'eth_sendTransaction', { data: '0x02' });
     expect(error).toBeUndefined();
     expect(await digestOf(result)).toBe('0x02');
     expect((await call(ofSigner, 'eth_blockNumber', [])).result).toMatch(/^0x/);
   });
 
-  test("a signed one of somebody else's goes through the member only with a digest that its manager knows", async () => {
+  test("forwards a raw private transaction only if the member's Tessera knows its digest", async () => {
     const nonce = (await ask<string>(validator, 'eth_getTransactionCount', [address, 'latest'])).result;
     const fields = { data: hex('signed elsewhere'), privateFor: [], gasPrice: '0x0' };
     const { result: raw } = await asked(ofValidator, 'eth_signTransaction', { ...fields, nonce });
@@ -149,7 +152,7 @@ describe('private transactions through the doors of an organization', () => {
     expect(refused.error).toMatchObject({ code: -32602, data: { reason: 'private_refused' } });
   });
 
-  test('while the manager is away: a clear error, and no nonce is used', async () => {
+  test('refuses a private transaction as retryable while Tessera is down, and uses no nonce', async () => {
     const next = async () => Number((await store.query<{ next: string }>('SELECT next FROM nonces'))[0]?.next);
     const before = await next();
     tessera.stop();
@@ -161,7 +164,7 @@ describe('private transactions through the doors of an organization', () => {
     expect(await digestOf(result)).toHaveLength(2 + 128);
   });
 
-  test('a recipient that nobody has: refused, and what comes after it is mined', async () => {
+  test('refuses an unknown recipient, and mines the next transaction', async () => {
     const { x = '' } = generateKeyPairSync('x25519').publicKey.export({ format: 'jwk' });
     const stranger = Buffer.from(x, 'base64url').toString('base64');
     const { error } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x04', privateFor: [stranger] });

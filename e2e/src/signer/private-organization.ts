@@ -15,7 +15,7 @@ import { pino } from 'pino';
 import { TestNetwork } from '../../fixtures/quorum/test-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
 
-/** In the order of the nodes; `deployment` has none. */
+/** Node names in network order. The `deployment` gateway has no node. */
 const NODES = ['validator', 'member', 'second'] as const;
 export type NodeName = (typeof NODES)[number];
 export type GatewayName = NodeName | 'deployment';
@@ -75,7 +75,7 @@ export class PrivateOrganization {
   readonly hsm = new MemoryHsm(4_321);
   readonly store = new EmbeddedStore('memory://', log);
   readonly ports = { validator: 0, member: 0, second: 0, deployment: 0 };
-  /** What the ledger's observer has logged. */
+  /** Lines that the ledger observer has logged. */
   readonly ledgerLines: string[] = [];
   pki!: TestPki;
   issuer!: Awaited<ReturnType<typeof makeIssuer>>;
@@ -83,7 +83,7 @@ export class PrivateOrganization {
   #network!: Network;
   readonly #gateways = new Map<GatewayName, RunningDoor>();
 
-  /** @param binary of real GoQuorum; absent: the stand-in */
+  /** @param binary path of real GoQuorum. If undefined, the stand-in runs. */
   static async start(binary: string | undefined): Promise<PrivateOrganization> {
     const made = new PrivateOrganization();
     made.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
@@ -93,7 +93,7 @@ export class PrivateOrganization {
     return made;
   }
 
-  /** JSON-RPC URL of a node itself. */
+  /** JSON-RPC URL of a node, bypassing its gateway. */
   nodeUrl(name: NodeName): string {
     return `http://127.0.0.1:${this.#network.ports(NODES.indexOf(name)).http}`;
   }
@@ -106,7 +106,7 @@ export class PrivateOrganization {
     return this.#network.start(NODES.indexOf(name));
   }
 
-  /** Says which nodes belong to the organization, as the operator does. */
+  /** Writes each gateway's list of the organization's other nodes, as the operator does. */
   listNodes(nodes: readonly NodeName[]): void {
     for (const reader of [...NODES, 'deployment']) {
       const doors = nodes
@@ -120,7 +120,9 @@ export class PrivateOrganization {
     return this.tesseras[NODES.indexOf(name as NodeName) - 1];
   }
 
-  /** Only the validator's gateway observes the ledger, since its node has no private state. */
+  /**
+   * Starts a gateway. Only the validator's observes the ledger, to test an observer whose node has no private state.
+   */
   async startGateway(name: GatewayName, settings: object = {}): Promise<void> {
     const ports = name === 'deployment' ? undefined : this.#network.ports(NODES.indexOf(name));
     const tessera = this.#tesseraOf(name);

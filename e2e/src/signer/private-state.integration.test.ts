@@ -1,4 +1,7 @@
-/** Private state is the same at every gateway of an organization. Runs on the GoQuorum stand-in, and on GoQuorum with GOQUORUM_BIN. */
+/**
+ * Tests that every gateway of an organization shows the same private state. Runs on the GoQuorum stand-in, and on
+ * GoQuorum with GOQUORUM_BIN.
+ */
 import { once } from 'node:events';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
@@ -108,7 +111,7 @@ for (const [name, program] of [
       expect(await atNode('validator', 'eth_call', balanceCall(privateToken), 'latest')).toBe('0x');
     });
 
-    test.each(GATEWAYS)('the %s gateway answers as the party does, singly and in a batch', async (gateway) => {
+    test.each(GATEWAYS)("the %s gateway returns the party's results, singly and in a batch", async (gateway) => {
       const calls: [string, ...unknown[]][] = [
         ['eth_getTransactionReceipt', failed],
         ['eth_call', balanceCall(privateToken), 'latest'],
@@ -136,13 +139,13 @@ for (const [name, program] of [
       expect(await read()).toMatchObject({ receipt: { status: 'reverted' } });
     });
 
-    /** As a gateway of the previous release stored it from a validator. */
+    /** Stores the wrong outcome that a gateway of the previous release got from a validator. */
     const storeWrongOutcome = () =>
       organization.store.query('UPDATE transactions SET receipt_status = 1, private_status = NULL WHERE hash = $1', [
         failed,
       ]);
 
-    test('an outcome that was stored wrongly is corrected, also when nobody asks', async () => {
+    test('corrects a wrongly stored outcome on read and in the background', async () => {
       await storeWrongOutcome();
       const { transactions } = (await get('validator', '/v1/transactions')).body;
       expect(transactions.find(({ hash }: { hash: string }) => hash === failed).receipt.status).toBe('reverted');
@@ -160,10 +163,10 @@ for (const [name, program] of [
     const ledgerLines = (hash: string) =>
       organization.ledgerLines.map((line) => JSON.parse(line)).filter((line) => line.hash === hash);
 
-    test("the ledger has the party's outcome, and corrects one that was stored wrongly", async () => {
+    test("the ledger has the party's outcome, and corrects a wrongly stored one", async () => {
       const right = { status: 0, contract: null, miscounted: 0 };
       await expect.poll(() => ledgerRow(failed), patient).toEqual(right);
-      // The first line has null if the party was slow to import the block.
+      // The first line has status null if the party was slow to import the block.
       expect(ledgerLines(failed).map(({ status }) => status)).toBeOneOf([[0], [null, 0]]);
       await organization.store.query(
         `WITH wrong AS (UPDATE ledger_transactions SET status = 1, contract = $2 WHERE hash = $1 RETURNING block),
@@ -230,7 +233,7 @@ for (const [name, program] of [
       undelivered = (await mined('member', { to: privateToken, data: transferData, privateFor: [] })).transactionHash;
     });
 
-    test('a private transfer that cannot work is refused before signing', async () => {
+    test('refuses an invalid, unfunded or reverting private transfer before signing', async () => {
       const reasonOf = async (body: object) => (await transfer('validator', { privateFor: [], ...body })).body.reason;
       await mined('validator', { to: privateToken, data: setMode(tokenModes.error), privateFor: [] });
       const before = await signed();
@@ -242,7 +245,7 @@ for (const [name, program] of [
       await mined('validator', { to: privateToken, data: setMode(tokenModes.normal), privateFor: [] });
     });
 
-    test('while the party is down, private reads are retryable errors and public traffic goes on', async () => {
+    test('while the party is down, private reads fail as retryable and public traffic continues', async () => {
       await organization.stopNode('member');
       await storeWrongOutcome();
       const fresh = Wallet.createRandom().address;
@@ -291,7 +294,7 @@ for (const [name, program] of [
       }
     });
 
-    test('the ledger goes on without the party, and fills in the outcome when it is back', async () => {
+    test('the ledger continues without the party, and fills in the outcome when it is back', async () => {
       const { block_number: block } = (
         await organization.store.query<{ block_number: number }>('SELECT * FROM transactions WHERE hash = $1', [failed])
       )[0]!;
@@ -328,7 +331,7 @@ for (const [name, program] of [
         expect((await receipt('validator')).body.error.data.reason).toBe('private_state_ambiguous');
       });
 
-      test("a filter skips nothing at the other Tessera's gateway, and has lost nothing in the outage", async () => {
+      test("a private filter is refused at the other Tessera's gateway, and loses no event there or in an outage", async () => {
         for (const gateway of ['second', 'validator'] as const) {
           const { error } = await ask(gateway, 'eth_getFilterChanges', privateFilter);
           expect(error.data.reason).toBe('private_state_ambiguous');
@@ -347,7 +350,7 @@ for (const [name, program] of [
         },
       );
 
-      test('a gateway without Tessera serves what is public, and what both are parties to', async () => {
+      test('a gateway without Tessera serves public state and state that both Tesseras share', async () => {
         const privateFor = [organization.tesseras[1].publicKey];
         const { contractAddress } = await mined('member', { data: tokenCreation(from, 7n), privateFor });
         const balance = async (token: string) =>
@@ -358,7 +361,7 @@ for (const [name, program] of [
         );
       });
 
-      test("a member whose node is down does not fail over to the other Tessera's", async () => {
+      test("a member whose node is down does not fail over to the other Tessera's node", async () => {
         await organization.stopNode('second');
         const { error } = await ask('second', 'eth_call', balanceCall(privateToken), 'latest');
         expect(error.data).toMatchObject(UNAVAILABLE);

@@ -1,4 +1,7 @@
-/** Requests as Ethereum tools write them. Runs on the GoQuorum stand-in, and on GoQuorum with GOQUORUM_BIN. */
+/**
+ * Tests requests in the forms that Ethereum tools send. Runs on the GoQuorum stand-in, and on GoQuorum with
+ * GOQUORUM_BIN.
+ */
 import { once } from 'node:events';
 import { evmVersionOf } from '@quorum-operator/signer-sidecar/adapters/geth/evm-version.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
@@ -57,7 +60,7 @@ for (const [name, program] of [
       return String(answer);
     }
 
-    /** The answers to one call sent singly, in a batch and over a WebSocket. */
+    /** The responses to one call sent singly, in a batch and over a WebSocket. */
     async function everyWay(gateway: GatewayName, method: string, ...params: unknown[]): Promise<Reply['body'][]> {
       const call = rpc(method, params);
       return [
@@ -79,7 +82,7 @@ for (const [name, program] of [
     }, 240_000);
     afterAll(() => organization?.remove(), 60_000);
 
-    test.each(GATEWAYS)('input alone is calldata at the %s gateway', async (gateway) => {
+    test.each(GATEWAYS)('the %s gateway treats `input` without `data` as calldata', async (gateway) => {
       for (const answer of await everyWay(gateway, 'eth_call', { to: IDENTITY, input: '0x1234' }, 'latest')) {
         expect(answer.result).toBe('0x1234');
       }
@@ -90,7 +93,7 @@ for (const [name, program] of [
       }
     });
 
-    test.each(['member', 'deployment'] as const)('an id above 2^53 comes back exactly from the %s', async (gateway) => {
+    test.each(['member', 'deployment'] as const)('the %s gateway returns an ID above 2^53 exactly', async (gateway) => {
       const call = (method: string, params = '[]') =>
         `{"jsonrpc":"2.0","id":9007199254740993,"method":"${method}","params":${params}}`;
       const calls = [
@@ -115,11 +118,11 @@ for (const [name, program] of [
       ['application/json-rpc', 200],
       ['application/jsonrequest; charset=utf-8', 200],
       ['text/plain', 415],
-    ])('content type %s: %i', async (type, status) => {
+    ])('responds to content type %s with %i', async (type, status) => {
       expect((await http('member', rpc('eth_chainId'), { headers: { 'content-type': type } })).status).toBe(status);
     });
 
-    test('harmless forms of a transaction are mined as public legacy ones', async () => {
+    test('mines transactions with redundant or EIP-1559 zero fields as public legacy transactions', async () => {
       const forms = [
         { gasLimit: '30000', data: '' },
         { gas: '0x7530', gasLimit: 30_000, privacyFlag: 0, isPrivate: false, privateFor: null, chainId: CHAIN_ID },
@@ -134,7 +137,7 @@ for (const [name, program] of [
       }
     });
 
-    test('a private estimate gives the payload to no node, and its gas is enough', async () => {
+    test('a private gas estimate is sufficient and sends the payload to no node', async () => {
       const secret = Buffer.from('only for the parties').toString('hex');
       const fields = { from, data: `${ECHO}${secret}`, privateFor: [], isPrivate: true };
       const ways = (['call', 'batch', 'pass', 'passBatch'] as const).map((way) => vi.spyOn(Upstream.prototype, way));
@@ -177,7 +180,7 @@ for (const [name, program] of [
       }
     });
 
-    test('a price on a free chain: the advice is price 0', async () => {
+    test('errors for a nonzero gas price on a free chain advise gasPrice 0', async () => {
       const gasPrice = '0x3b9aca00';
       const fields = { to, gasLimit: 21_000, gasPrice, chainId: CHAIN_ID, type: 0 };
       const raw = await new Wallet(`0x${'5e'.repeat(32)}`).signTransaction(fields);
@@ -198,7 +201,7 @@ for (const [name, program] of [
     const deploy = async (fields: object): Promise<string> => (await receiptOf(await send(fields))).contractAddress;
     const statusesOf = async (answers: Reply['body'][]) =>
       (await Promise.all(answers.map(receiptOf))).map(({ status }) => status);
-    /** Sends calls within one block period, as far as the node is fast enough. */
+    /** Ways to send several calls within one block period, if the node is fast enough. */
     const ways: Record<string, (gateway: GatewayName, calls: object[]) => Promise<Reply['body'][]>> = {
       'single sends': async (gateway, calls) => {
         const answers = [];
@@ -240,7 +243,7 @@ for (const [name, program] of [
       expect((await ask(gateway, 'eth_call', { to: store }, 'latest')).result).toBe(toBeHex(5, 32));
     });
 
-    test('a transaction that also reverts after the unmined ones is refused, and later ones in its batch are sent', async () => {
+    test('refuses a transaction that reverts even after the unmined ones, and sends the rest of its batch', async () => {
       const allowance = await deploy({ data: ALLOWANCE });
       const calls = [
         { from, to },
@@ -291,7 +294,7 @@ for (const [name, program] of [
       expect(misspelt.error.data.reason).toBe('private_refused');
     });
 
-    test('a private transfer that moves nothing is not_moved when it is polled', async () => {
+    test('polling a private transfer that moved no tokens gives not_moved', async () => {
       const token = await deploy({ data: tokenCreation(from, 100n), privateFor: [] });
       const pay = async () =>
         (
@@ -314,7 +317,7 @@ for (const [name, program] of [
     // The stand-in has no pool without its validator. send.integration.test.ts covers public transactions on anvil.
     if (program === undefined) return;
 
-    test("a nonce that is used gets geth's answers, while its transaction is pending and after", async () => {
+    test("a reused nonce gets geth's errors, both while its transaction is pending and after it is mined", async () => {
       await organization.stopNode('validator');
       const next = Number((await ask('member', 'eth_getTransactionCount', from, 'pending')).result);
       const plain = { to, data: '0x01', nonce: toQuantity(next) };

@@ -1,4 +1,7 @@
-/** No request makes geth exit while Tessera fails. Only GoQuorum exits on a read; the stand-in shows the gateway's answers. */
+/**
+ * Tests that no request makes geth exit while Tessera fails. Only real GoQuorum exits on such a read, so the stand-in
+ * tests only the gateway's responses.
+ */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';
@@ -112,7 +115,7 @@ for (const [name, program] of [
       await organization?.remove();
     }, 60_000);
 
-    test.skipIf(!program)('answers reads of payloads as geth does while Tessera serves (GOQUORUM_BIN)', async () => {
+    test.skipIf(!program)('returns the same payload reads as geth while Tessera is up (GOQUORUM_BIN)', async () => {
       const unknown = `0x${'ab'.repeat(32)}`;
       const plain = (await mined({ to: from })).hash;
       const calls = [
@@ -131,7 +134,7 @@ for (const [name, program] of [
       }
     });
 
-    test("charges payloads to the request's budget", async () => {
+    test("counts payloads against the request's response size limit", async () => {
       const key = await tessera.running!.manager.send(
         Buffer.alloc(2 ** 20, 1).toString('base64'),
         tessera.publicKey,
@@ -168,7 +171,7 @@ for (const [name, program] of [
       await expectRefusals('payload_unreadable');
     });
 
-    test('asks to retry a send while the current key is not loaded', async () => {
+    test('refuses a send as retryable while the current key is not loaded', async () => {
       const { error } = await ask('eth_sendTransaction', { from, gas: '0x30000', data: PAYLOAD, privateFor: [] });
       expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true });
     });

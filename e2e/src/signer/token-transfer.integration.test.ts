@@ -1,4 +1,7 @@
-/** The signer's main job on real parts: a key in SoftHSM, nonces and audit entries in Postgres, and an ERC-20 transfer in a block. */
+/**
+ * End-to-end test of the signer with real components: a key in SoftHSM, nonces and audit entries in Postgres, and a
+ * mined ERC-20 transfer.
+ */
 import { readFileSync, rmSync } from 'node:fs';
 import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';

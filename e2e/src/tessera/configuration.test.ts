@@ -15,7 +15,7 @@ test('the stand-in refuses a misspelt field in the generated configuration', () 
   expect(() => parseConfig(JSON.stringify(config))).toThrow(/disablePeerDiscover/);
 });
 
-test('the truststore holds two members whose CAs have one name', async () => {
+test('the truststore holds both member CAs when they have the same name', async () => {
   const of = () => createAuthority({ commonName: 'CA', now: new Date(), days: 1 });
   const authorities = [(await of()).certificatePem, (await of()).certificatePem];
   const observation = observe({ authorities: { ...observe().authorities, members: authorities.join('') } });

@@ -1,6 +1,6 @@
 /**
- * A transaction manager as a process on this machine, with the configuration, certificates and environment that the operator makes for its pod:
- * host names and paths of the pod are the only things that are others here.
+ * A Tessera process on this host, with the configuration, certificates and environment that the operator generates for
+ * its pod. Only host names and paths differ.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
@@ -44,10 +44,10 @@ export class GeneratedManager {
   #own!: { cert: string; key: string };
   #node!: { cert: string; key: string };
   #env: Record<string, string> = {};
-  /** What the pod's container runs, which becomes the program that its arguments name. */
+  /** The container's start script, changed to exec its arguments. */
   #script = '';
   #child: ChildProcess | undefined;
-  /** All that it wrote. */
+  /** The process's standard output and error. */
   output = '';
 
   private constructor(organization: string, command: readonly string[]) {
@@ -71,7 +71,10 @@ export class GeneratedManager {
     this.#write(`keys/${KEY}.pub`, this.publicKey);
   }
 
-  /** Managers of organizations that know each other. @param command the program, to which `-configfile FILE` is given */
+  /**
+   * Prepares one Tessera per organization, configured as peers.
+   * @param command the program, to which `-configfile FILE` is appended
+   */
   static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedManager[]> {
     const managers = organizations.map((organization) => new GeneratedManager(organization, command));
     for (const manager of managers) await manager.#makeCertificates();
@@ -103,7 +106,7 @@ export class GeneratedManager {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** As the companion does beside it. */
+  /** Client for the ThirdParty socket, as the Tessera sidecar uses it. */
   get thirdParty(): Tessera {
     return new Tessera(managerBySocket(this.socket));
   }
@@ -128,7 +131,7 @@ export class GeneratedManager {
     return new Introductions({ peers, p2p: this.p2p, ask, log: pino({ level: 'silent' }) });
   }
 
-  /** Each port of it, as somebody with these certificates. */
+  /** Client for one of Tessera's ports that presents a node's certificate. */
   asNode(port: 'p2p' | 'q2t' = 'q2t'): Ask {
     return otherManager(
       `https://localhost:${this.#ports[port]}`,
@@ -147,7 +150,7 @@ export class GeneratedManager {
   }
 
   async #makeCertificates(): Promise<void> {
-    // of one name, as authorities that two organizations bring may be
+    // All CAs have the same name, as two organizations' own CAs might.
     this.#authority = await createAuthority({ commonName: 'CA', now, days: 1 });
     this.#nodes = await createAuthority({ commonName: 'nodes', now, days: 1 });
     const subject = { commonName: this.#frame.name, dnsNames: [...hostNames(this.#frame), 'localhost'], now, days: 1 };
@@ -186,7 +189,7 @@ export class GeneratedManager {
     this.#takeContainer(this.#write('keys/master-secret', masterSecret));
   }
 
-  /** The pod's paths and host names, by those of this machine. */
+  /** Replaces the pod's paths and host names with local ones. */
   #here(text: string, all: readonly GeneratedManager[]): string {
     const paths = {
       [tesseraPaths.config]: 'config',
@@ -209,7 +212,7 @@ export class GeneratedManager {
       .replace(`//0.0.0.0:${ports.tesseraQ2T}`, `//0.0.0.0:${this.#ports.q2t}`);
   }
 
-  /** Environment and start of the pod's container. */
+  /** Copies the environment and start script from the pod's Tessera container. */
   #takeContainer(masterSecretFile: string): void {
     const pod = {
       images: { tessera: 'tessera', sidecar: 'sidecar' },

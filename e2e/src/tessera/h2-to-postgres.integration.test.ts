@@ -109,13 +109,13 @@ describe.skipIf(h2Jar === undefined || postgresBinaries() === undefined)('H2 to 
   afterEach(() => rmSync(folder, { recursive: true }));
   afterAll(() => postgres?.stop());
 
-  test('every byte and every NULL arrives', () => {
+  test('copies every byte and every NULL', () => {
     exportFromH2(current);
     expect(importIntoPostgres()).toMatch(/COPY 3\nCOPY 3\nCOPY 2\n/);
     expectInPostgres(current);
   }, 120_000);
 
-  test('a database without the codec column and without privacy groups gets both', () => {
+  test('adds the codec column and the privacy group table to an older database', () => {
     const { encrypted_raw_transaction } = current;
     const old = current.encrypted_transaction.map(({ payload_codec: _, ...row }) => row);
     exportFromH2({ encrypted_transaction: old, encrypted_raw_transaction });
@@ -124,7 +124,7 @@ describe.skipIf(h2Jar === undefined || postgresBinaries() === undefined)('H2 to 
     expectInPostgres({ encrypted_transaction, encrypted_raw_transaction, privacy_group: [] });
   }, 120_000);
 
-  test('a damaged file imports nothing', () => {
+  test('imports nothing from a damaged file', () => {
     exportFromH2(current);
     writeFileSync(join(folder, 'privacy_group.csv'), 'header\n"\\x0');
     expect(importIntoPostgres).toThrow(/unterminated CSV/);

@@ -1,6 +1,6 @@
 /**
- * The options that Tessera's JVM is started with, given to a real Java process: it takes them, they are read back from its arguments,
- * and neither a full heap nor a crash nor a neighbour leaves a dump. Each check is made without them, too, where it must find one.
+ * Runs a real JVM with Tessera's options: it accepts them, they can be read back from its arguments, and no dump is
+ * written on out-of-memory, a crash or an attach. Each check also runs without the options, where it must find a dump.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ const hasJava = ['java', 'javac', 'jcmd'].every((program) => spawnSync(program, 
 
 const golden = (name: string) => readFileSync(join(GOLDEN, name), 'utf8');
 
-/** The script that starts Tessera without a vault, with java in its place. */
+/** The script that starts Tessera without a vault, changed to run java instead. */
 function generatedScript(): string {
   const { containers } = parseAllDocuments(golden('embedded.yaml')).at(-1)!.toJS().spec.template.spec;
   const script: string = containers.find(({ name }: { name: string }) => name === 'tessera').command[2];
@@ -25,7 +25,10 @@ function generatedScript(): string {
   return script.replace('exec /tessera/bin/tessera', 'exec java');
 }
 
-/** JAVA_OPTS in the golden manifests, without the logging settings, which name a file of Tessera. All variants agree on them. */
+/**
+ * JAVA_OPTS from the golden manifests, which must all agree. Omits the logging setting, which names a file in Tessera's
+ * image.
+ */
 function generatedOptions(): string[] {
   const found = readdirSync(GOLDEN).flatMap((name) => golden(name).match(/(?<=value: )-XX:.*/g) ?? []);
   const options = found.map((value) => value.replace(/ -Dlogback\.\S+/, ''));
@@ -60,7 +63,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** As the pod's command starts it, in a folder of its own. */
+  /** Starts Java with the pod's script, in its own working directory. */
   function java(name: string, flags: readonly string[], argument: 'wait' | 'fill', environment = {}, script = started) {
     const cwd = join(folder, name);
     mkdirSync(cwd);
@@ -87,7 +90,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
 
   const perfData = (pid: number) => existsSync(join(tmpdir(), `hsperfdata_${userInfo().username}`, `${pid}`));
 
-  test('are taken, and read back from the arguments of the running process', async () => {
+  test("are accepted, and can be read back from the running process's arguments", async () => {
     const { child } = await waiting('read-back', options);
     const evidence = readEvidence([{ container: 'tessera', uid: process.getuid!(), command: `${folder}/classes` }]);
     expect(jvmFacts(evidence.processes.filter(({ pid }) => pid === child.pid))).toEqual({
@@ -105,7 +108,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(perfData(child.pid!)).toBe(false);
   });
 
-  test('a full heap ends the process and leaves nothing', async () => {
+  test('make the process exit on out-of-memory without a heap dump', async () => {
     const withThem = java('full', options, 'fill');
     const [code] = await once(withThem.child, 'exit');
     expect([code, withThem.left()]).toEqual([3, []]);
@@ -114,7 +117,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
   });
 
-  test('options of the environment, which would count more, are not taken', async () => {
+  test('cannot be overridden by _JAVA_OPTIONS or JAVA_TOOL_OPTIONS', async () => {
     const environment = { _JAVA_OPTIONS: '-XX:+HeapDumpOnOutOfMemoryError', JAVA_TOOL_OPTIONS: '-Dany=1' };
     const withThem = java('environment', options, 'fill', environment);
     await once(withThem.child, 'exit');
@@ -124,7 +127,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
   });
 
-  test('a crash leaves nothing', async () => {
+  test('leave no file after a crash', async () => {
     const withThem = await waiting('crash', options);
     withThem.child.kill('SIGSEGV');
     await once(withThem.child, 'exit');
@@ -136,7 +139,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/^hs_err_pid/)]);
   });
 
-  test('nobody attaches to have the heap written', async () => {
+  test('prevent jcmd from attaching to dump the heap', async () => {
     const withThem = await waiting('attach', options);
     const dump = (pid: number, name: string) =>
       spawnSync('jcmd', [`${pid}`, 'GC.heap_dump', join(folder, name)], { encoding: 'utf8', timeout: 60_000 });

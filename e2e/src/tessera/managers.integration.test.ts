@@ -1,4 +1,7 @@
-/** Two managers with what the operator generates: those of the stand-in, and real ones where TESSERA_BIN names Tessera's start script. */
+/**
+ * Runs two Tesseras with the operator's generated configuration: the stand-in, and real Tessera if TESSERA_BIN names
+ * its start script.
+ */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -7,7 +10,7 @@ import { GeneratedManager } from './generated-manager.ts';
 const binary = process.env.TESSERA_BIN;
 const standIn = [process.execPath, join(import.meta.dirname, '../../fixtures/tessera/main.ts')];
 const payload = Buffer.from('for bravo alone').toString('base64');
-/** A JVM takes its time. */
+/** Allows for a slow JVM start. */
 const patience = { timeout: 120_000, interval: 250 };
 
 describe.each<[string, readonly string[] | undefined]>([
@@ -41,13 +44,13 @@ describe.each<[string, readonly string[] | undefined]>([
     }, 300_000);
     afterAll(() => Promise.all(managers.map((manager) => manager.remove())));
 
-    test('the companion sees its keys, its database, and that it takes something new', async () => {
+    test("the Tessera sidecar's clients see the keys and a reachable, writable database", async () => {
       expect((await alpha.thirdParty.facts()).publicKeys).toEqual([alpha.publicKey]);
       expect(await alpha.p2p.database(alpha.publicKey)).toEqual({ state: 'reachable' });
       expect(await alpha.thirdParty.refusalToStore()).toBeUndefined();
     });
 
-    test('a payload goes to its recipient over mutual TLS, and is there after a restart', async () => {
+    test("delivers a payload over mutual TLS, and keeps it across the recipient's restart", async () => {
       await introduced(alpha, bravo);
       const body = JSON.stringify({ payload, from: alpha.publicKey, to: [bravo.publicKey] });
       const { status, text } = await alpha.asNode()('/send', { body });
@@ -74,13 +77,13 @@ describe.each<[string, readonly string[] | undefined]>([
       }
     });
 
-    test('one that was killed starts again, and the pod’s group may use its socket', async () => {
+    test("restarts after SIGKILL with a socket that the pod's group can use", async () => {
       await alpha.stop('SIGKILL');
       await up(alpha);
       expect(statSync(alpha.socket).mode & 0o777).toBe(0o770);
     }, 300_000);
 
-    test('a node is let in at Q2T, and at no other port', async () => {
+    test("accepts a node's certificate at Q2T but not at P2P", async () => {
       expect((await alpha.asNode('q2t')('/upcheck')).status).toBe(200);
       await expect(alpha.asNode('p2p')('/upcheck')).rejects.toThrow();
     });
