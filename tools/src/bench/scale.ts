@@ -1,5 +1,5 @@
-/** Share of the full size, from BENCH_SCALE (for example 0.1 while a bench is being changed). The goals are for 1. */
+/** Fraction of the full benchmark size, from BENCH_SCALE (for example 0.1 during development). The goals apply at 1. */
 export const scale: number = Math.min(1, Math.max(0.01, Number(process.env.BENCH_SCALE) || 1));
 
-/** A number of nodes, calls or rows at that scale. */
+/** Scales a number of nodes, requests or rows. */
 export const scaled = (count: number): number => Math.max(10, Math.round(count * scale));

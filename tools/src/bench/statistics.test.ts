@@ -23,7 +23,7 @@ describe('percentile', () => {
     expect(percentile([4, 2, 3, 1], percent)).toBe(expected);
   });
 
-  it('is a value that at least so many do not exceed', () => {
+  it('is an element that at least that percentage of the values do not exceed', () => {
     const values = fc.array(fc.double({ noNaN: true }), { minLength: 1 });
     fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 100 }), (all, percent) => {

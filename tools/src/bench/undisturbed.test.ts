@@ -3,11 +3,11 @@ import { coreTime, undisturbed } from './undisturbed.ts';
 
 const STAT = 'cpu  100 1 50 800 9 0 10 30 5 0\ncpu0 100 1 50 800 9 0 10 30 5 0\n';
 
-it('reads what the hypervisor took', () => {
+it('parses total and steal time from /proc/stat', () => {
   expect(coreTime(STAT)).toEqual({ total: 1000, stolen: 30 });
 });
 
-/** Measurements 1, 2, 3 and so on, in each of which so many of a hundred ticks are stolen. */
+/** Runs `undisturbed` on measurements that return 1, 2, 3, …, with `stolen[i]` of 100 ticks stolen in each. */
 async function measured(stolen: readonly number[]): Promise<{ result: number; lines: number }> {
   let [times, looks, taken] = [0, 0, 0];
   const lines: string[] = [];
@@ -24,9 +24,9 @@ async function measured(stolen: readonly number[]): Promise<{ result: number; li
 }
 
 it.each([
-  ['a quiet measurement counts at once', [0], 1, 0],
-  ['a disturbed one is made again', [9, 30, 0], 3, 2],
-  ['the least disturbed counts where none is quiet', [9, 30, 8, 5, 7, 9], 4, 6],
+  ['accepts a measurement without steal time at once', [0], 1, 0],
+  ['repeats a measurement with steal time', [9, 30, 0], 3, 2],
+  ['keeps the least disturbed measurement if all have steal time', [9, 30, 8, 5, 7, 9], 4, 6],
 ] as const)('%s', async (_, stolen, result, lines) => {
   expect(await measured(stolen)).toEqual({ result, lines });
 });

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 
-/** Part of the cores' time that the hypervisor may give to other machines before a measurement is made again. */
+/** Fraction of steal time above which a measurement is repeated. */
 const DISTURBED = 0.005;
 const TRIES = 6;
 
 interface CoreTime {
-  /** All of it, ticks. */
+  /** Total CPU time in ticks. */
   readonly total: number;
-  /** What this machine wanted and others had, ticks. */
+  /** Ticks that the hypervisor gave to other virtual machines. */
   readonly stolen: number;
 }
 
@@ -16,14 +16,14 @@ export function coreTime(stat: string): CoreTime {
   const ticks = stat
     .slice(0, stat.indexOf('\n'))
     .split(/ +/)
-    .slice(1, 9) // guests are in user time already
+    .slice(1, 9) // guest time is already included in user time
     .map(Number);
   return { total: ticks.reduce((sum, each) => sum + each, 0), stolen: ticks[7] ?? 0 };
 }
 
 /**
- * Measures again while other virtual machines had the cores in between: a latency seen then is theirs. Linux alone tells.
- * @returns the first that was not disturbed, else the one that was the least
+ * Repeats a measurement while steal time is high, because other virtual machines then distort latencies. Linux only.
+ * @returns the first undisturbed result, or else the least disturbed one
  */
 export async function undisturbed<Result>(
   measure: () => Promise<Result>,

@@ -15,7 +15,7 @@ export const REQUIRED = {
   'images.sidecar': 'registry.example/sidecar:1',
 };
 
-/** Helm of the cache, else of PATH; undefined when it was not built yet. Nothing is built here. */
+/** Finds helm in the cache, then in PATH. It does not build helm. */
 export function findHelm(): string | undefined {
   const folders = [
     join(cacheDirectory(), 'bin', `helm-${VERSIONS.helm}`),
@@ -41,7 +41,7 @@ export async function helm(args: string[]): Promise<HelmResult> {
   }
 }
 
-/** Arguments that set string values. */
+/** Converts values to `--set-string` arguments. */
 export function set(values: Record<string, string>): string[] {
   return Object.entries(values).flatMap(([key, value]) => ['--set-string', `${key}=${value}`]);
 }
@@ -51,7 +51,7 @@ export interface Rendering {
   readonly args?: string[];
 }
 
-/** The rendered chart as text. Throws what helm says when it refuses. */
+/** Renders the chart as text. Throws helm's error output on failure. */
 export async function renderText({ namespace = 'quorum-system', args = [] }: Rendering = {}): Promise<string> {
   const result = await helm([
     'template',
@@ -66,7 +66,7 @@ export async function renderText({ namespace = 'quorum-system', args = [] }: Ren
   return result.stdout;
 }
 
-/** The rendered manifests, in the order of the templates. */
+/** Renders the chart as manifests, in template order. */
 export async function render(options: Rendering = {}): Promise<Manifest[]> {
   return parseAllDocuments(await renderText(options))
     .map((document) => document.toJS())

@@ -8,13 +8,13 @@ import { findProgram, run, searchPath } from '@quorum-operator/common/test/progr
 
 const SOURCE = join(import.meta.dirname, 'kstatus');
 
-/** What kstatus calls the state of an object. */
+/** An object's status as kstatus computes it. */
 export interface Kstatus {
   readonly status: 'InProgress' | 'Failed' | 'Current' | 'Terminating' | 'NotFound' | 'Unknown';
   readonly message: string;
 }
 
-/** Whether the program is in the cache, or can be built. */
+/** Whether the kstatus wrapper is cached or can be built. */
 export async function kstatusIsAvailable(): Promise<boolean> {
   return existsSync(await programPath()) || (await findProgram('go')) !== undefined;
 }
@@ -26,8 +26,8 @@ async function programPath(): Promise<string> {
 }
 
 /**
- * Full path of the program around kstatus. Built once for each state of its source (a minute or two) and kept in the
- * cache; a second process waits for the first.
+ * Returns the path of the kstatus wrapper. It is built once per source version (a minute or two) and cached. Concurrent
+ * processes wait for the first build.
  */
 export async function ensureKstatus(): Promise<string> {
   const path = await programPath();
@@ -49,7 +49,7 @@ export async function ensureKstatus(): Promise<string> {
   return path;
 }
 
-/** What kstatus says of each object, in order. */
+/** Returns the kstatus result of each object, in order. */
 export async function kstatusOf(program: string, objects: readonly unknown[]): Promise<Kstatus[]> {
   const input = objects.map((object) => JSON.stringify(object)).join('\n');
   const { stdout } = await run(program, [], { input, timeoutMs: 30_000 });

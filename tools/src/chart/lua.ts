@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
-/** The script that users give to Argo CD. */
+/** The health check script that users install in Argo CD. */
 export const HEALTH_SCRIPT = join(
   import.meta.dirname,
   '..',
@@ -14,13 +14,13 @@ export const HEALTH_SCRIPT = join(
   'health.lua',
 );
 
-/** What Argo CD calls the health of a resource. */
+/** A resource's health in Argo CD. */
 export interface Health {
   readonly status: 'Healthy' | 'Progressing' | 'Degraded' | 'Suspended';
   readonly message: string;
 }
 
-/** A Lua 5.1 interpreter, the language version that Argo CD embeds; undefined when there is none. */
+/** Finds an interpreter for Lua 5.1, the version that Argo CD embeds. */
 export function findLua(): string | undefined {
   const folders = (process.env.PATH ?? '').split(delimiter);
   for (const name of ['lua5.1', 'lua51', 'luajit']) {
@@ -30,7 +30,7 @@ export function findLua(): string | undefined {
   return undefined;
 }
 
-/** Runs the health script as Argo CD does: the object is the global `obj`, the answer is what the script returns. */
+/** Runs the health script as Argo CD does, with the object in the global `obj`. */
 export async function healthOf(object: unknown): Promise<Health> {
   const lua = findLua();
   if (lua === undefined) throw new Error('no Lua 5.1 interpreter is in PATH; Debian: apt-get install lua5.1');
@@ -44,7 +44,10 @@ export async function healthOf(object: unknown): Promise<Health> {
   return { status: stdout.slice(0, end) as Health['status'], message: stdout.slice(end + 1) };
 }
 
-/** JSON as a Lua expression. Strings are written byte by byte where a byte is not plain ASCII, so nothing can break out. */
+/**
+ * Converts JSON to a Lua expression. Bytes other than plain ASCII are escaped, so no string can break out of its
+ * literal.
+ */
 export function luaLiteral(value: unknown): string {
   if (value === null || value === undefined) return 'nil';
   if (typeof value === 'boolean' || typeof value === 'number') return String(value);

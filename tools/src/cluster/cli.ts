@@ -44,7 +44,7 @@ async function main(command: string, name: string, args: string[]): Promise<numb
   }
 }
 
-/** Code 0 when everything runs, 1 when something does not, 3 when there is no such cluster. */
+/** Returns exit code 0 if all components run, 1 if some do not, and 3 if the cluster does not exist. */
 async function status(name: string): Promise<number> {
   const local = await localStatus(name);
   if (local.kind === 'running') {

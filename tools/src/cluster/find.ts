@@ -4,7 +4,7 @@ import { findKind } from './kind.ts';
 import { localStatus } from './local/cluster.ts';
 import { presentLocal } from './local/provider.ts';
 
-/** The kind or local cluster of this name, also one that is broken (to take it down); undefined when there is none. */
+/** Finds a kind or local cluster by name, including a broken one so that it can be deleted. */
 export async function findCluster(name: string, log: Log = () => {}): Promise<Cluster | undefined> {
   if ((await localStatus(name)).kind !== 'absent') return presentLocal(name, log);
   return findKind(name, log);

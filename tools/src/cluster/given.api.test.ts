@@ -4,7 +4,7 @@ import { openCluster } from './provider.ts';
 
 const log = (line: string) => process.stderr.write(`${line}\n`);
 
-test('a given cluster is used as it is, and is left when everything goes', async () => {
+test('uses an existing cluster as it is, and leaves it running on down', async () => {
   const cluster = await openCluster({ name: 'given', kubeconfig: apiServer().kubeconfig, context: 'vitest', log });
   expect(cluster.kind).toBe('given');
   expect((await cluster.kubectl(['get', 'namespaces', '-o', 'name'])).stdout).toContain('namespace/kube-system');
@@ -16,7 +16,7 @@ test('a given cluster is used as it is, and is left when everything goes', async
   expect((await cluster.kubectl(['get', '--raw', '/readyz'])).stdout).toBe('ok');
 });
 
-test('a context or file that does not exist is named', async () => {
+test('names a missing context or kubeconfig in the error', async () => {
   const wrong = { name: 'given', kubeconfig: apiServer().kubeconfig, context: 'no-such-context', log };
   await expect(openCluster(wrong)).rejects.toThrow(/no-such-context/);
   await expect(openCluster({ name: 'given', kubeconfig: '/no/such/file', log })).rejects.toThrow(

@@ -9,7 +9,9 @@ import { ensurePrograms, type Log } from '@quorum-operator/common/test/programs/
 import { parse } from 'yaml';
 import { findCluster } from './find.ts';
 
-/** A cluster that exists already and is not ours to remove. Throws when its kubeconfig or API server cannot be reached. */
+/**
+ * Connects to an existing cluster, which `down` leaves in place. Throws if its kubeconfig or API server is unreachable.
+ */
 export async function givenCluster(options: OpenOptions): Promise<Cluster> {
   const kubeconfig = options.kubeconfig ?? usualKubeconfig();
   await access(kubeconfig).catch(() => {
@@ -32,7 +34,7 @@ export async function givenCluster(options: OpenOptions): Promise<Cluster> {
   };
 }
 
-/** Images from files get into a cluster only by the tool that made it: kind, or our own local provider. */
+/** Loads image archives. This is possible only for kind clusters and our local clusters. */
 async function load(
   archives: readonly ImageFile[],
   { kubeconfig, context }: { kubeconfig: string; context?: string },
@@ -62,7 +64,9 @@ async function currentContext(kubeconfig: string): Promise<string> {
   return config?.['current-context'] ?? '';
 }
 
-/** KUBECONFIG may name several files to merge; kubectl reads them as one only without --kubeconfig, so the first is it. */
+/**
+ * Returns the default kubeconfig. KUBECONFIG may list several files, but --kubeconfig takes only one, so use the first.
+ */
 function usualKubeconfig(): string {
   const named = (process.env.KUBECONFIG ?? '').split(delimiter).filter(Boolean)[0];
   return named ?? join(homedir(), '.kube', 'config');

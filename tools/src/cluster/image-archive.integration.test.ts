@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-test('an ordinary tar reads the archive and its layer, and the digests agree', async () => {
+test('tar can read the archive and its layer, and the layer digest matches', async () => {
   const file = join(directory, 'image.tar');
   const entries = [
     { path: 'bin/deep/tool', content: 'x'.repeat(600), mode: 0o755 },
@@ -37,10 +37,10 @@ test('an ordinary tar reads the archive and its layer, and the digests agree', a
   expect(await readlink(join(root, 'bin/alias'))).toBe('deep/tool');
 });
 
-test('the same image gives the same bytes', async () => {
+test('the same input produces identical bytes', async () => {
   const image = { name: 'localhost/a:1', entries: [{ path: 'a', content: 'b' }] };
   await writeImageArchive(join(directory, '1'), image);
-  await new Promise((resolve) => setTimeout(resolve, 1100)); // times in archives have seconds
+  await new Promise((resolve) => setTimeout(resolve, 1100)); // tar timestamps have a resolution of one second
   await writeImageArchive(join(directory, '2'), image);
   expect(await readFile(join(directory, '1'))).toEqual(await readFile(join(directory, '2')));
 });

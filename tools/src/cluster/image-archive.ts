@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 
-/** One entry of an image's file system; parents are made as needed. */
+/** One entry of an image's file system. Parent directories are created as needed. */
 export type ImageEntry =
   | { path: string; directory: true; mode?: number }
   | { path: string; content: string | Buffer; mode?: number }
@@ -12,18 +12,18 @@ export type ImageEntry =
   | { path: string; link: string };
 
 export interface ImageArchive {
-  /** With its tag, e.g. `localhost/coredns:v1.13.1`. */
+  /** Image name with tag, e.g. `localhost/coredns:v1.13.1`. */
   name: string;
   entries: ImageEntry[];
   entrypoint?: string[];
   environment?: string[];
-  /** OCI architecture; default this machine's. */
+  /** OCI architecture. Defaults to the host's. */
   architecture?: string;
 }
 
 /**
- * Writes a docker-archive tarball (what `docker save` writes and containerd, podman and kind load) with a single layer.
- * For a few files that is all an image is, so no builder is needed. Same input, same bytes.
+ * Writes a reproducible single-layer docker-archive (the format of `docker save`, which containerd, podman and kind
+ * load). An image of a few files then needs no builder.
  */
 export async function writeImageArchive(file: string, image: ImageArchive): Promise<void> {
   const layer = await tar(await readEntries(image.entries));
@@ -76,7 +76,7 @@ function parents(path: string): string[] {
   return names.map((_, index) => `${names.slice(0, index + 1).join('/')}/`);
 }
 
-/** Owners are root, times are 0. */
+/** Packs entries with owner root and time 0. */
 function tar(entries: TarEntry[]): Promise<Buffer> {
   const archive = pack();
   for (const { path, mode, content, link } of entries) {

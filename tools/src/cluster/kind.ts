@@ -7,10 +7,10 @@ import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
 import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms, findTool, type Log } from '@quorum-operator/common/test/programs/tools.ts';
 
-// Clusters in Docker by kind, whose defaults are all that is needed: kindnet enforces network policies, class `standard`
-// provisions volumes. Not covered by the tests that run without Docker; kept small for that reason.
+// Clusters in Docker with kind. Its defaults suffice: kindnet enforces NetworkPolicies, and class `standard` provisions
+// volumes. Tests that run without Docker do not cover this file, so keep it small.
 
-/** Why kind cannot be used on this machine, or undefined when it can. */
+/** Returns the reason why kind cannot be used on this host, or undefined. */
 export async function kindObstacle(): Promise<string | undefined> {
   if (!(await findProgram('docker'))) return 'kind needs Docker, which is not installed';
   const answer = await run('docker', ['version', '--format', '{{.Server.Version}}'], {
@@ -23,8 +23,8 @@ export async function kindObstacle(): Promise<string | undefined> {
 }
 
 /**
- * The cluster of this name, made if there is none: of kind's own node image, or of the one that QUORUM_KIND_NODE_IMAGE names.
- * One whose making was interrupted is removed first: kind itself would take it for a whole one.
+ * Opens the named cluster, creating it from kind's default node image or QUORUM_KIND_NODE_IMAGE if needed. A cluster
+ * whose creation was interrupted is removed first, because kind would treat it as complete.
  */
 export async function openKind(name: string, log: Log): Promise<Cluster> {
   const { kind } = await ensurePrograms(['kind'], log);
@@ -59,7 +59,7 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
   });
 }
 
-/** The cluster of this name if there is one. Does not ask Docker where kind is not installed. */
+/** Finds the named cluster. Does not call Docker if kind is not installed. */
 export async function findKind(name: string, log: Log): Promise<Cluster | undefined> {
   const kind = await findTool('kind');
   if (kind === undefined || (await kindObstacle()) || !(await exists(name, kind))) return undefined;
@@ -90,13 +90,13 @@ function present(name: string, kind: string, log: Log): Cluster {
   };
 }
 
-/** Names of the images of a node, those of Docker's own registry as Docker writes them. */
+/** Lists a node's images, with Docker Hub names in Docker's short form. */
 async function imagesOf(node: string): Promise<Set<string>> {
   const { stdout } = await run('docker', ['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'list', '--quiet']);
   return new Set(stdout.split('\n').map((name) => name.replace(/^docker\.io\/(library\/)?/, '')));
 }
 
-/** kind's own words for a failure; behind them it writes all that kubeadm said, which is thousands of lines. */
+/** Extracts kind's error message, without the thousands of lines of kubeadm output that follow it. */
 function reasonOf(stderr: string): string {
   const reason = /^ERROR: .+/ms.exec(stderr)?.[0] ?? stderr;
   return reason.replaceAll(/\s+/g, ' ').slice(0, 700);

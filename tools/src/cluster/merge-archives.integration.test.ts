@@ -27,7 +27,7 @@ function archive(name: string): string {
   return `${folder}.tar`;
 }
 
-test('a merged archive has a shared layer once, and the other files of each image', async () => {
+test('a merged archive has each shared layer once, and the other files of every image', async () => {
   await mergeImageArchives([archive('one'), archive('two')], merged);
   const read = (name: string) => tar('-xOf', merged, name);
   const manifest: { RepoTags: string[]; Config: string; Layers: string[] }[] = JSON.parse(read('manifest.json'));

@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Pack, pack } from 'tar-stream';
 
-/** An entry of a docker-archive's manifest.json. Its paths are those of files in the archive. */
+/** An entry of a docker-archive's manifest.json. Its paths refer to files in the archive. */
 interface ManifestEntry {
   readonly Config: string;
   readonly Layers: readonly string[];
@@ -18,7 +18,7 @@ async function copyEntries(files: readonly string[], merged: Pack): Promise<void
   const manifest: ManifestEntry[] = [];
   const written = new Set<string>();
   for (const [index, file] of files.entries()) {
-    // Other files keep apart by a prefix. That includes the OCI index, which describes only its own archive.
+    // A prefix keeps other files apart. That includes the OCI index, which describes only its own archive.
     const renamed = (name: string): string => (isNamedByDigest(name) ? name : `${index}-${name}`);
     const source = extract();
     createReadStream(file, { highWaterMark: 2 ** 20 })

@@ -5,18 +5,18 @@ import { kindObstacle, openKind } from './kind.ts';
 import { localObstacle } from './local/cluster.ts';
 import { openLocal } from './local/provider.ts';
 
-/** Why a cluster of either kind cannot be had on this machine; undefined where it can. */
+/** For each provider, returns the reason why it cannot run on this host, or undefined. */
 type Obstacles = Readonly<Record<'kind' | 'local', () => Promise<string | undefined>>>;
 
 const obstaclesHere: Obstacles = { kind: kindObstacle, local: async () => localObstacle() };
 
-/** The provider that QUORUM_E2E_PROVIDER names. */
+/** Returns the provider in QUORUM_E2E_PROVIDER. */
 export function askedProvider(): 'kind' | 'local' | undefined {
   const asked = process.env.QUORUM_E2E_PROVIDER;
   return asked === 'kind' || asked === 'local' ? asked : undefined;
 }
 
-/** With what a cluster can be made here: what is preferred, else the other one; or all that stands in the way. */
+/** Returns the preferred provider if it can run here, else the other one, else the reasons why neither can. */
 export async function possibleProvider(
   prefer: 'kind' | 'local',
   obstacles: Obstacles = obstaclesHere,
@@ -35,8 +35,8 @@ async function firstPossible(order: readonly ('kind' | 'local')[], obstacles: Ob
 }
 
 /**
- * The cluster that is given; else the one of this name that runs already; else a new one: with kind where Docker
- * answers, or a local one as root on Linux. Throws one line that says what is missing for each.
+ * Opens the cluster of a given context or kubeconfig, else the existing one of this name, else a new one (kind with
+ * Docker, or local as root on Linux). Throws a one-line error with what each provider lacks.
  */
 export async function openCluster(options: OpenOptions): Promise<Cluster> {
   if (options.context !== undefined || options.kubeconfig !== undefined) return givenCluster(options);

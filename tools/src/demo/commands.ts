@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { CONSORTIUM, organizationNamespace } from './network.ts';
 
-/** What a user needs to sign as alice of organization alpha. workstation.ts writes it. */
+/** Location of the credentials and programs for signing as alice of organization alpha. workstation.ts writes them. */
 export interface Workstation {
   /** Absolute path. */
   readonly directory: string;
@@ -24,7 +24,7 @@ export function filesOf(directory: string): Record<'bin' | 'login' | 'password' 
   };
 }
 
-/** One word for a POSIX shell. */
+/** Quotes an argument for a POSIX shell. */
 export function quote(word: string): string {
   return /^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,4 +1,6 @@
-/** What the demo shows through a proxy: a checked ERC-20 transfer and a private transaction. Each result is verified. */
+/**
+ * Demo steps that run through a proxy: a checked ERC-20 transfer and a private transaction. Each result is verified.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { dataLength, formatUnits, Interface, parseUnits } from 'ethers';
@@ -39,7 +41,7 @@ async function post<T>(url: string, body: object, headers: Record<string, string
   return (await response.json()) as T;
 }
 
-/** One JSON-RPC call, repeated while the gateway says that it may be: Tessera needs some seconds to find its peers. */
+/** Sends a JSON-RPC request and retries retryable errors, because Tessera needs a few seconds to find its peers. */
 export async function call<T>(url: string, method: string, ...params: unknown[]): Promise<T> {
   type Answer = { result: T; error?: { message: string; data?: { retryable?: boolean } } };
   const once = { 'idempotency-key': crypto.randomUUID() };
@@ -73,7 +75,7 @@ export async function deployToken(url: string, from: string, privateFor?: readon
   return receiptOf(url, await call<string>(url, 'eth_sendTransaction', { from, data, privateFor }));
 }
 
-/** In units of the token; undefined if the node sees no such contract. */
+/** Returns a balance in token units, or undefined if the node sees no such contract. */
 async function balanceOf(url: string, token: string, holder: string): Promise<string | undefined> {
   const data = erc20.encodeFunctionData('balanceOf', [holder]);
   const answer = await call<string>(url, 'eth_call', { to: token, data }, 'latest');

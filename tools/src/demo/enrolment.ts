@@ -5,16 +5,16 @@ import { jsonLines, removeJobs, runJobs } from './jobs.ts';
 import { CLIENT_NAMESPACE, doorUrl, organizationCa, organizationNamespace } from './network.ts';
 import { ADMIN_SCOPE, type Issuer, USER_SCOPE } from './users.ts';
 
-/** Who begins an organization in the demo, and invites the others. */
+/** The user who bootstraps an organization in the demo and invites the others. */
 export const ADMINISTRATOR = 'adele';
 
-/** Of this process, so that scenarios which send often enrol once. */
+/** Users that this process has enrolled, so that repeated sends skip the enrolment Job. */
 const enrolled = new Set<string>();
 
 /**
- * Makes users of the organization's signer: the first one begins with the account token's PIN, and invites
- * the others. Passwords are in a Secret in the clients' namespace, in place of people's heads.
- * @param signer name of the HsmSigner; absent: the organization's of the example
+ * Enrols users at the organization's signer. The administrator bootstraps with the account token's PIN and invites the
+ * others. Passwords are stored in a Secret in the clients' namespace.
+ * @param signer name of the HsmSigner; defaults to the organization's signer in the example
  * @param administrators the users who are invited as administrators
  * @returns each user's password
  */
@@ -63,13 +63,13 @@ export async function enrolUsers(
   if (result?.succeeded !== true || jsonLines(result.log).at(-1)?.done !== true) {
     throw new Error(`users of ${organization} could not be enrolled through ${node}:\n${result?.log}`);
   }
-  // its Secret has the PIN in it
+  // The Job's Secret contains the PIN.
   await removeJobs(cluster, [job]);
   for (const user of all) enrolled.add(name(user));
   return passwords;
 }
 
-/** Passwords as they are kept, with one made for whoever has none yet. */
+/** Returns the stored passwords, generating one for each new user. */
 async function passwordsOf(
   cluster: Cluster,
   organization: string,
@@ -88,14 +88,14 @@ async function passwordsOf(
   return passwords;
 }
 
-/** Name of the Secret with a signer's PINs: the organization's own, or the one that the operator made. */
+/** Returns the name of a signer's PIN Secret: the one in its spec, or the one that the operator generated. */
 async function pinSecret(cluster: Cluster, namespace: string, signer: string): Promise<string> {
   const path = 'jsonpath={.spec.token.pinSecretRef.name}';
   const { stdout } = await cluster.kubectl(['get', 'hsmsigner', signer, '-n', namespace, '-o', path]);
   return stdout || `${signer}-pin`;
 }
 
-/** A value of a Secret, empty when there is none. */
+/** Reads a key of a Secret. Returns an empty string if it is missing. */
 async function secretValue(cluster: Cluster, name: string, namespace: string, key: string): Promise<string> {
   const path = `jsonpath={.data.${key.replaceAll('.', '\\.')}}`;
   const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '--ignore-not-found', '-o', path]);

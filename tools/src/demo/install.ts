@@ -24,7 +24,7 @@ const STAND_IN_TARGETS = {
   postgres: 'fixture-postgres',
 } as const;
 
-/** The target of the Dockerfile that provides a part, unless the part brings its own image. */
+/** Returns the Dockerfile target that provides a part, or undefined if the part has its own image. */
 function targetOf(name: PartName, { kind }: Part): ImageTarget | undefined {
   if (kind === 'binary') return 'fixture-goquorum';
   return kind === 'stand-in' ? STAND_IN_TARGETS[name] : undefined;
@@ -33,7 +33,7 @@ function targetOf(name: PartName, { kind }: Part): ImageTarget | undefined {
 /**
  * Builds the images that a network needs, or finds them in the cache.
  * @param options.cluster an existing cluster, whose architecture may differ from the workstation's
- * @param options.also further targets
+ * @param options.also additional targets
  */
 export async function buildNetworkImages(
   parts: Parts,
@@ -56,7 +56,7 @@ export async function buildNetworkImages(
   return buildImages({ targets: [...targets], goquorumBinary, architecture, log });
 }
 
-/** Gets the built and the official images into the cluster: from files, or through a registry that the cluster pulls from. */
+/** Loads the built and official images into the cluster, from files or through a registry. */
 export async function loadNetworkImages(
   cluster: Cluster,
   built: readonly BuiltImage[],
@@ -72,7 +72,7 @@ export async function loadNetworkImages(
   return byTarget(built);
 }
 
-/** That of the Kubernetes nodes, which may differ from the workstation's; undefined if they have several. */
+/** Returns the Kubernetes nodes' architecture, or undefined if they have several. */
 async function architectureOf(cluster: Cluster): Promise<string | undefined> {
   const query = ['get', 'nodes', '--output=jsonpath={.items[*].status.nodeInfo.architecture}'];
   const found = new Set((await cluster.kubectl(query)).stdout.match(/\S+/g));
@@ -94,7 +94,7 @@ export function imageOfPart(images: Images, parts: Parts, name: PartName): strin
   return 'image' in part ? part.image : imageOf(images, targetOf(name, part) as ImageTarget);
 }
 
-/** `images` of the installed chart; empty if the chart is not installed. */
+/** Returns the `images` values of the installed chart, or an empty object if it is not installed. */
 export async function installedImages(cluster: Cluster): Promise<Partial<Record<PartName, string>>> {
   const args = ['get', 'values', RELEASE, '--namespace', OPERATOR_NAMESPACE, '--all', '--output=json'];
   const { code, stdout, stderr } = await cluster.helm(args, { allowFailure: true });
@@ -117,7 +117,7 @@ export async function installOperator(cluster: Cluster, images: Images, parts: P
   );
 }
 
-/** Installs or upgrades the chart with these arguments of Helm, and waits until the operator is ready. */
+/** Installs or upgrades the chart with extra Helm arguments, and waits until the operator is ready. */
 export async function installChart(cluster: Cluster, values: readonly string[]): Promise<void> {
   await applyManifests(cluster, [namespace(OPERATOR_NAMESPACE)]);
   await cluster.helm([
@@ -143,7 +143,7 @@ export function namespace(name: string, labels: Record<string, string> = {}): ob
   };
 }
 
-/** Server-side apply of manifests made here; JSON is YAML. */
+/** Applies manifests server-side. */
 export async function applyManifests(cluster: Cluster, manifests: object[], as: readonly string[] = []): Promise<void> {
   const list = { apiVersion: 'v1', kind: 'List', items: manifests };
   // Server-side apply refuses unknown fields itself. kubectl would download the whole OpenAPI document to check a List.

@@ -3,17 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from './install.ts';
 
-/** A Job of an application developer: our client image, under Pod Security `restricted`. */
+/** A Job that runs the test client under Pod Security `restricted`. */
 export interface ClientJob {
   readonly name: string;
   readonly namespace: string;
   readonly image: string;
   readonly args: string[];
   readonly env?: Record<string, string>;
-  /** Files below /run/client, from a Secret made for this Job (tokens never stand in arguments or environment). */
+  /** Files under /run/client, mounted from the Job's own Secret. This keeps tokens out of arguments and environment. */
   readonly files?: Record<string, string>;
   readonly labels?: Record<string, string>;
-  /** False: the pod never becomes Ready, so no Service leads to it, whatever its labels. */
+  /** If false, the pod never becomes Ready, so no Service routes to it whatever its labels. */
   readonly ready?: boolean;
 }
 
@@ -22,10 +22,10 @@ export interface JobResult {
   readonly log: string;
 }
 
-/** What pods in an organization's namespace say that are none of the operator's. */
+/** The label that the admission policy requires on client pods in an organization's namespace. */
 const CLIENT = { 'quorum-operator.io/client': 'true' };
 
-/** Its Secret and the Job itself. */
+/** Builds a Job and its Secret. */
 export function jobManifests(job: ClientJob): object[] {
   const metadata = { name: job.name, namespace: job.namespace, labels: { app: job.name, ...(job.labels ?? CLIENT) } };
   return [
@@ -41,7 +41,7 @@ export function jobManifests(job: ClientJob): object[] {
           metadata: { labels: metadata.labels },
           spec: {
             restartPolicy: 'Never',
-            // Who uses the network does not go with a machine that is being drained.
+            // Clients must still be schedulable on a Kubernetes node that is being drained.
             tolerations: [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' }],
             automountServiceAccountToken: false,
             enableServiceLinks: false,
@@ -98,7 +98,7 @@ function byNamespace(jobs: readonly JobName[]): Map<string, string[]> {
   return names;
 }
 
-/** Starts all Jobs at once (with further arguments of kubectl) and waits for their ends; the log is what the program printed. */
+/** Runs Jobs concurrently and returns their outcomes and logs. `as` holds extra kubectl arguments. */
 export async function runJobs(
   cluster: Cluster,
   jobs: readonly ClientJob[],
@@ -124,15 +124,18 @@ interface ClientPod {
   status: { phase: string; containerStatuses?: { state: { terminated?: { exitCode: number } } }[] };
 }
 
-/** Whether the program succeeded; undefined while it runs. Its container reports that seconds before the Job does. */
+/**
+ * Whether the client succeeded, or undefined while it runs. The container status shows this seconds before the Job
+ * does.
+ */
 function outcome(job: ClientJob, { status }: ClientPod): boolean | undefined {
   if (status.phase === 'Succeeded' || status.phase === 'Failed') return status.phase === 'Succeeded';
   const terminated = status.containerStatuses?.[0]?.state.terminated;
-  // A pod that is never Ready has borrowed labels, and can be an endpoint of a Service until its phase changes.
+  // A never-Ready pod has borrowed labels, and can stay in a Service's endpoints until its phase changes.
   return terminated && job.ready !== false ? terminated.exitCode === 0 : undefined;
 }
 
-/** Whether each Job succeeded, once all have ended. */
+/** Waits for all Jobs to finish, and returns whether each succeeded. */
 async function allEnded(
   cluster: Cluster,
   jobs: readonly ClientJob[],
@@ -162,7 +165,7 @@ async function allEnded(
   throw new Error(`Jobs ${late.join(', ')} did not finish within ${timeoutSeconds} s:\n${pods}`);
 }
 
-/** The JSON lines of a log; other lines are left out. */
+/** Parses the JSON lines of a log and skips the others. */
 export function jsonLines(log: string): Record<string, unknown>[] {
   return log.split('\n').flatMap((line) => {
     try {

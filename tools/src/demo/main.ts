@@ -1,7 +1,7 @@
 /**
- * The main job, end to end: a cluster, the operator, a consortium from one manifest, transactions of three users signed
- * in one HSM account, a token transfer, a private transaction, what is refused, and the command for a transaction of one's own.
- * `npm run demo`, and `npm run demo -- --down` to remove all.
+ * The end-to-end demo (`npm run demo`; `npm run demo -- --down` removes it). It starts a cluster, the operator and a
+ * consortium from one manifest. It then shows three users signing with one HSM account, a token transfer, a private
+ * transaction and refused access, and prints the commands for sending your own transaction.
  */
 import { rm } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
@@ -101,7 +101,7 @@ async function down(): Promise<void> {
   output.line(`removed cluster ${options.name}`);
 }
 
-/** Lets work continue before it is awaited. Its error is thrown there, not as an unhandled rejection. */
+/** Lets a promise run before it is awaited. Its error is then thrown at the await, not as an unhandled rejection. */
 function inBackground<T>(work: Promise<T>): Promise<T> {
   work.catch(() => undefined);
   return work;
@@ -116,7 +116,7 @@ async function up(): Promise<void> {
   const log = output.line;
   const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: askedProvider(), log });
   const running = isGiven || (await findCluster(name)) ? await open() : undefined;
-  // The first start of a cluster takes longest, so it begins now, unless the parts may still be refused.
+  // Creating a cluster takes longest, so start now, unless --no-stand-ins may still abort the demo.
   const opening = running ?? (options['no-stand-ins'] ? undefined : inBackground(open()));
   const found = await findParts(log);
   const parts = running ? keepInstalled(found, await installedImages(running)) : found;
@@ -137,7 +137,7 @@ async function up(): Promise<void> {
   output.step('4. Waiting for all resources to be Ready');
   await waitReady(cluster, output, Number(options.timeout));
 
-  // One attempt waits for a connection to time out, so all of them run beside the next steps.
+  // One attempt waits for a connection timeout, so run them all concurrently with the next steps.
   const attempts = inBackground(tryRefused(cluster, images, 'alpha', 'alpha-member'));
 
   output.step('5. Three users of alpha, one HSM account, two nodes');

@@ -10,7 +10,7 @@ import { applyManifests, EXAMPLE } from './install.ts';
 import { waitReady } from './network.ts';
 import { consoleOutput } from './output.ts';
 
-test('waitReady waits for the kinds that have resources, and names what is not Ready', async () => {
+test('waitReady skips kinds without resources, and names the resources that are not Ready', async () => {
   const { kubeconfig } = apiServer();
   const api = new ApiClient(kubeconfig);
   onTestFinished(() => api.close());

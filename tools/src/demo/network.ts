@@ -10,14 +10,13 @@ export const CLIENT_NAMESPACE = 'quorum-clients';
 export const ORGANIZATIONS = ['alpha', 'bravo', 'charlie', 'delta'] as const;
 export const KINDS = 'consortiums,quorumnodes,tesseranodes,hsmsigners';
 
-/** Namespace of an organization of the example. */
+/** Returns the namespace of an organization in the example. */
 export function organizationNamespace(organization: string): string {
   return `${CONSORTIUM}-${organization}`;
 }
 
 /**
- * Applies examples/consortium.yaml as it is, or what a scenario made of its manifests, and what a platform has beside it: a login service an organization (its
- * public keys in `users-jwks`) and a namespace for applications.
+ * Applies examples/consortium.yaml, or a scenario's variant of it, and then the platform's part (see `applyLogins`).
  */
 export async function applyExample(cluster: Cluster, manifests?: readonly object[]): Promise<Map<string, Issuer>> {
   const input = manifests && JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests });
@@ -25,7 +24,9 @@ export async function applyExample(cluster: Cluster, manifests?: readonly object
   return applyLogins(cluster);
 }
 
-/** A login service an organization, and the namespace of applications. */
+/**
+ * Creates a token issuer per organization, with its public keys in `users-jwks`, and the namespace for applications.
+ */
 export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>> {
   await applyManifests(cluster, [namespace(CLIENT_NAMESPACE)]);
   const issuers = await Promise.all(
@@ -35,7 +36,7 @@ export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>
   return new Map(issuers.map((issuer) => [issuer.organization, issuer]));
 }
 
-/** ConfigMap with the public keys of an organization's login service. */
+/** Builds the ConfigMap with the public keys of an organization's token issuer. */
 export function usersOf({ organization, jwks }: Issuer): object {
   return {
     apiVersion: 'v1',
@@ -45,7 +46,10 @@ export function usersOf({ organization, jwks }: Issuer): object {
   };
 }
 
-/** The login key of an organization, made once a cluster: a second demo must not invalidate the nodes' configuration. */
+/**
+ * Returns an organization's issuer key. It is created once per cluster, so that a second demo does not invalidate the
+ * nodes' configuration.
+ */
 export async function loginKey(cluster: Cluster, organization: string): Promise<JWK> {
   const name = `login-${organization}`;
   const { stdout } = await cluster.kubectl([
@@ -86,7 +90,7 @@ interface Readiness {
   why: string;
 }
 
-/** All resources of the four kinds with their Ready condition. */
+/** Lists all resources of the four kinds with their Ready condition. */
 export async function readiness(cluster: Cluster): Promise<Readiness[]> {
   const { stdout } = await cluster.kubectl(['get', KINDS, '--all-namespaces', '-o', 'json']);
   const { items } = JSON.parse(stdout) as { items: Resource[] };
@@ -113,7 +117,7 @@ export async function waitReady(cluster: Cluster, output: Output, timeoutSeconds
     const failures = (
       await Promise.all(KINDS.split(',').map((kind) => waitForKind(cluster, kind, timeoutSeconds)))
     ).flat();
-    // each was Ready once; now all have to be at the same time
+    // Each resource has been Ready at some point. Now wait until all are Ready at the same time.
     resources = await readiness(cluster);
     while (failures.length === 0 && resources.some(({ ready }) => !ready) && performance.now() < deadline) {
       await sleep(1_000);
@@ -131,7 +135,10 @@ export async function waitReady(cluster: Cluster, output: Output, timeoutSeconds
   }
 }
 
-/** `kubectl wait` also compares generations. @returns its error, if any; it fails for a kind without resources, which is none here. */
+/**
+ * Uses `kubectl wait`, which also compares generations. @returns its error, if any. A kind without resources is not an
+ * error.
+ */
 async function waitForKind(cluster: Cluster, kind: string, timeoutSeconds: number): Promise<string[]> {
   const { code, stderr } = await cluster.kubectl(
     ['wait', kind, '--all', '--all-namespaces', '--for=condition=Ready', `--timeout=${timeoutSeconds}s`],
@@ -156,12 +163,12 @@ async function showProgress(cluster: Cluster, output: Output, signal: AbortSigna
   }
 }
 
-/** HTTPS address of a node's door inside the cluster. */
+/** Returns the in-cluster HTTPS URL of a node's gateway. */
 export function doorUrl(organization: string, node: string): string {
   return `https://${node}.${organizationNamespace(organization)}.svc:8443`;
 }
 
-/** Certificate authority of an organization, as its applications are given it. */
+/** Reads an organization's CA certificate from the ConfigMap that applications use. */
 export async function organizationCa(cluster: Cluster, organization: string): Promise<string> {
   const { stdout } = await cluster.kubectl([
     'get',

@@ -14,11 +14,11 @@ function show(screen: Omit<Screen, 'write'>, env: NodeJS.ProcessEnv = {}): strin
 test.each([
   ['a pipe', {}, {}],
   ['a dumb terminal', { isTTY: true }, { TERM: 'dumb' }],
-])('progress in %s is one line with each new count', (_, screen, env) => {
+])('progress in %s is one line that appends each new count', (_, screen, env) => {
   expect(show(screen, env)).toBe('Ready: 0/11 4/11 11/11\nnext\n');
 });
 
-test('progress at a terminal is redrawn, and never wraps', () => {
+test('progress in a terminal is redrawn and never wraps', () => {
   expect(show({ isTTY: true, columns: 50 }).split('\r\x1b[K')).toEqual([
     '',
     'Ready: 0/11, waiting for node: slow ',

@@ -1,4 +1,4 @@
-/** What the demo and the test run print: short lines with the seconds since the start, so that a reader sees progress. */
+/** Console output of the demo and the test runner: short lines, prefixed with the elapsed seconds. */
 export interface Output {
   step(title: string): void;
   line(text: string): void;
@@ -6,14 +6,14 @@ export interface Output {
   /** Updates the progress line. It stays one line until anything else is printed, or until `endProgress`. */
   progress(progress: Progress): void;
   endProgress(): void;
-  /** Seconds since the output was made. */
+  /** Seconds since this Output was created. */
   elapsedSeconds(): number;
 }
 
 export interface Progress {
   readonly ready: number;
   readonly total: number;
-  /** What is being waited for. Only a terminal shows it. */
+  /** The pending resource. Shown only in a terminal. */
   readonly detail?: string;
 }
 
@@ -26,7 +26,10 @@ export interface Screen {
 
 const ERASE_LINE = '\r\x1b[K';
 
-/** A terminal's progress line is redrawn. In a file or pipe each new count is appended to it, without control characters. */
+/**
+ * Creates an Output. In a terminal, the progress line is redrawn. In a file or pipe, each new count is appended without
+ * control characters.
+ */
 export function consoleOutput(screen: Screen = process.stdout, env: NodeJS.ProcessEnv = process.env): Output {
   const begun = performance.now();
   const elapsedSeconds = () => (performance.now() - begun) / 1000;

@@ -9,7 +9,7 @@ import { findParts, keepInstalled, type Parts, partsNotice, refuseStandIns } fro
 const OFFLINE = 'dial tcp: lookup registry: no such host';
 const RATE_LIMIT = 'toomanyrequests: You have reached your pull rate limit';
 
-/** A stand-in for a container engine. `published` and `local` map an image to its architectures. */
+/** A fake container engine. `published` and `local` map an image to its architectures. */
 function engine({ architecture = 'amd64', published = {}, local = {}, refusal = OFFLINE, emulates = false }) {
   const registry: Record<string, string[]> = published;
   const stored: Record<string, string> = { ...local };
@@ -50,7 +50,7 @@ describe('official images', () => {
     expect(Object.values(OFFICIAL).map(fullName)).toEqual([images.quorum, images.tessera, images.postgres]);
   });
 
-  test('are used where a registry answers', async () => {
+  test('are used if the registry is reachable', async () => {
     expect(await find(engine({ published }))).toEqual(official);
   });
 
@@ -67,13 +67,13 @@ describe('official images', () => {
     expect(partsNotice(parts)[1]).toContain(refusal);
   });
 
-  test('for amd64 only run under emulation on arm64', async () => {
+  test('that exist only for amd64 run under emulation on arm64', async () => {
     const parts = await find(engine({ architecture: 'arm64', published, emulates: true }));
     expect(parts).toEqual({ ...official, tessera: { ...official.tessera, emulated: 'amd64' } });
     expect(partsNotice(parts).join()).toContain('amd64');
   });
 
-  test('for amd64 only are replaced on arm64 without emulation, with the reason', async () => {
+  test('that exist only for amd64 are replaced on arm64 without emulation, with the reason', async () => {
     const { tessera } = await find(engine({ architecture: 'arm64', published }));
     expect(tessera).toEqual({ kind: 'stand-in', cause: expect.stringMatching(/amd64.*arm64.*exec format error/) });
   });
@@ -109,7 +109,7 @@ describe('a second run', () => {
     expect(parts).toEqual({ ...standIns, [name]: { kind: 'kept', image } });
   });
 
-  test('upgrades a part of the same kind, and installs one that the chart lacks', () => {
+  test('upgrades a part of the same kind, and installs a part that was missing', () => {
     const found = { ...standIns, quorum: binary };
     const installed = { quorum: 'a/fixture-goquorum:1', tessera: 'a/fixture-tessera:1', postgres: '' };
     expect(keepInstalled(found, installed)).toEqual(found);
@@ -123,12 +123,12 @@ describe('a second run', () => {
 });
 
 describe('--no-stand-ins', () => {
-  test('accepts real parts, also those of a running demo', () => {
+  test('accepts real parts, including those of a running demo', () => {
     expect(() => refuseStandIns(official)).not.toThrow();
     expect(() => refuseStandIns(keepInstalled(standIns, OFFICIAL))).not.toThrow();
   });
 
-  test('names each stand-in, also one of a running demo', () => {
+  test('names each stand-in, including one in a running demo', () => {
     const parts = keepInstalled({ ...official, tessera: standIn }, { quorum: 'a/fixture-quorum:1' });
     expect(() => refuseStandIns(parts)).toThrow(/^--no-stand-ins: GoQuorum, Tessera /);
   });

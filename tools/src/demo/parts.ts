@@ -1,4 +1,4 @@
-/** Chooses between the real program and its stand-in for GoQuorum, Tessera and Postgres. */
+/** Chooses between the real program and its stand-in for each part: GoQuorum, Tessera and Postgres. */
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { localObstacle } from '../cluster/local/cluster.ts';
@@ -7,7 +7,7 @@ import { findEngine } from '../images/engine.ts';
 import { unfitNative } from '../images/native.ts';
 import { type Availability, commandsOf, type EngineCommands, OFFICIAL, obtainImage } from '../images/official.ts';
 
-/** Also the key under `images` in the chart's values. */
+/** Name of a part, which is also its key under `images` in the chart's values. */
 export type PartName = keyof typeof OFFICIAL;
 
 export const PART_NAMES = Object.keys(OFFICIAL) as PartName[];
@@ -16,7 +16,7 @@ export type Part =
   | { readonly kind: 'official'; readonly image: string; readonly pullError?: string; readonly emulated?: string }
   | { readonly kind: 'binary'; readonly file: string }
   | { readonly kind: 'stand-in'; readonly cause: string }
-  /** The image that a running demo has. It is neither built nor loaded. */
+  /** The image of a running demo. It is neither built nor loaded. */
   | { readonly kind: 'kept'; readonly image: string };
 
 export type Parts = Readonly<Record<PartName, Part>>;
@@ -29,7 +29,7 @@ const STAND_INS: Record<PartName, string> = {
   postgres: "It is Debian's PostgreSQL 15 in place of the official image.",
 };
 
-/** The host's container engine. A host that can run a local cluster gets podman, which that cluster needs anyway. */
+/** Finds the host's container engine. On a host that can run a local cluster, installs podman if there is none. */
 async function hostEngine(log: Log): Promise<EngineCommands> {
   const engine = await findEngine().catch(async (error: unknown) => {
     if (localObstacle() !== undefined) throw error;
@@ -40,8 +40,8 @@ async function hostEngine(log: Log): Promise<EngineCommands> {
 }
 
 /**
- * Takes the official images where the engine can pull them or has them. For GoQuorum, GOQUORUM_BIN comes first, and then a `geth` in
- * PATH that can run in a container.
+ * Chooses the official images if the engine has or can pull them. For GoQuorum, GOQUORUM_BIN takes precedence, followed
+ * by a `geth` in PATH that can run in a container.
  */
 export async function findParts(
   log: Log,
@@ -116,7 +116,7 @@ function noticeOf(name: PartName, part: Part): string[] {
   }
 }
 
-/** Lines that say what is real, what is a stand-in, and why. @param found the parts before `keepInstalled` */
+/** Describes which parts are real, which are stand-ins, and why. @param found the parts before `keepInstalled` */
 export function partsNotice(parts: Parts, found: Parts = parts): string[] {
   return PART_NAMES.flatMap((name) => {
     const wanted = found[name];

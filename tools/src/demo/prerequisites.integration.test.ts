@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const docker = (info: string, buildx = 0) => `[ "$1" = info ] || exit ${buildx}; echo ${info}`;
 
-/** Stand-ins for the programs of a Mac that has everything. */
+/** Fake programs of a Mac that meets all prerequisites. */
 const COMPLETE = {
   npm: 'echo npm was started; exit 1',
   'xcode-select': '',
@@ -18,7 +18,7 @@ const COMPLETE = {
   docker: docker('aarch64 4 8000000000'),
 };
 
-/** Starts the demo in a fresh checkout, as a user on a simulated Mac. @returns what it prints */
+/** Starts the demo in a fresh checkout, as a non-root user on a simulated Mac. @returns its output */
 async function demoOnMac(programs: Record<string, string>, args: string[] = [], geth?: Buffer): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'prerequisites-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -42,7 +42,7 @@ async function demoOnMac(programs: Record<string, string>, args: string[] = [], 
 
 const elf = (machine: string) => Buffer.from(`7f454c46${'00'.repeat(14)}${machine}00`, 'hex');
 
-test('everything that is missing is listed at once, before the installation', async () => {
+test('lists all missing prerequisites at once, before installing anything', async () => {
   const broken = { 'xcode-select': 'exit 2', go: 'echo go1.21.0', docker: docker('0 0', 1) };
   const output = await demoOnMac(broken, ['--context', 'eks'], Buffer.from('cffaedfe0c000001', 'hex'));
   expect(output.match(/^ {2}- .*/gm)).toEqual(
@@ -59,18 +59,24 @@ test('everything that is missing is listed at once, before the installation', as
 });
 
 test.each([
-  ['nothing is missing', {}, [], elf('b7'), 'npm was started'],
+  ['starts the installation if nothing is missing', {}, [], elf('b7'), 'npm was started'],
   [
-    'kind, kubectl and Helm replace Go',
+    'does not need Go if kind, kubectl and Helm are installed',
     { go: 'exit 1', kind: '', kubectl: '', helm: '' },
     [],
     undefined,
     'npm was started',
   ],
-  ['the demo starts by printing its expected time', {}, [], undefined, '7 minutes'],
-  ['--down needs no Docker', { docker: 'exit 1' }, ['--down'], undefined, 'npm was started'],
-  ['GOQUORUM_BIN is for amd64', {}, [], elf('3e'), 'a Linux arm64 program at GOQUORUM_BIN'],
-  ['Docker is too small', { docker: docker('aarch64 2 2147483648') }, [], undefined, 'has 2 CPUs and 2.0 GiB'],
-])('on a Mac where %s', async (_, programs, args, geth, expected) => {
+  ['prints its expected duration', {}, [], undefined, '7 minutes'],
+  ['does not need Docker for --down', { docker: 'exit 1' }, ['--down'], undefined, 'npm was started'],
+  ['refuses a GOQUORUM_BIN for amd64', {}, [], elf('3e'), 'a Linux arm64 program at GOQUORUM_BIN'],
+  [
+    'reports that Docker has too few resources',
+    { docker: docker('aarch64 2 2147483648') },
+    [],
+    undefined,
+    'has 2 CPUs and 2.0 GiB',
+  ],
+])('on a Mac, the demo %s', async (_, programs, args, geth, expected) => {
   expect(await demoOnMac(programs, args, geth)).toContain(expected);
 });

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
 export interface RunningProxy {
-  /** Contains the secret. */
+  /** The proxy's URL, which includes its access secret. */
   readonly url: string;
   /** Interrupts the proxy as Ctrl-C does. @returns its exit code, after it has removed its relay */
   stop(): Promise<number | null>;

@@ -7,11 +7,11 @@ import { createLoginKey, issuerOf, USER_SCOPE } from './users.ts';
 export const STRANGER_NAMESPACE = 'quorum-strangers';
 
 export interface Refusal {
-  /** What was tried. */
+  /** Description of the access attempt. */
   readonly attempt: string;
-  /** True when it was refused in the way it must be. */
+  /** Whether it was refused in the expected way. */
   readonly refused: boolean;
-  /** What came back. */
+  /** The response or error. */
   readonly answer: string;
 }
 
@@ -19,7 +19,10 @@ function probeJob(name: string, job: Partial<ClientJob> & Pick<ClientJob, 'image
   return { name, namespace: CLIENT_NAMESPACE, args: ['probe'], ...job };
 }
 
-/** Calls from a permitted place without a token and with a token of somebody else; a connection from a place not listed. */
+/**
+ * Tries a request without a token, a request with a forged token, and a connection from a namespace that is not
+ * allowed.
+ */
 async function doorRefusals(cluster: Cluster, images: Images, organization: string, node: string): Promise<Refusal[]> {
   await applyManifests(cluster, [namespace(STRANGER_NAMESPACE)]);
   const image = imageOf(images, 'fixture-client');
@@ -56,7 +59,7 @@ async function doorRefusals(cluster: Cluster, images: Images, organization: stri
   ];
 }
 
-/** What the API server must refuse even to a cluster administrator. */
+/** Tries remote access that the API server must refuse even to a cluster administrator. */
 async function apiRefusals(cluster: Cluster, organization: string, node: string): Promise<Refusal[]> {
   const ns = organizationNamespace(organization);
   const pod = `${node}-0`;
@@ -80,7 +83,7 @@ async function apiRefusals(cluster: Cluster, organization: string, node: string)
   );
 }
 
-/** Tries what must be refused, for real. */
+/** Makes real unauthorized access attempts, and reports whether each was refused. */
 export async function tryRefused(
   cluster: Cluster,
   images: Images,

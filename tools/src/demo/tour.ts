@@ -1,4 +1,4 @@
-/** The part of the demo that uses the plugin as a user does. */
+/** Demo steps that use the kubectl plugin as a user would. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -71,7 +71,10 @@ async function tesseraKey(cluster: Cluster, organization: string): Promise<strin
 /** The operator checks every 20 s, and a check can take as long again. */
 const REPORT_DELAY_MS = 45_000;
 
-/** The first line of `kubectl quorum checklist`. After a failure it waits for a later check: the report may predate the first blocks. */
+/**
+ * Returns the first line of `kubectl quorum checklist`. If a control fails, waits for a later check, because the report
+ * may predate the first blocks.
+ */
 export async function checklistSummary(workstation: Workstation): Promise<string> {
   const args = ['quorum', 'checklist', CONSORTIUM, ...clusterFlags(workstation)];
   const deadline = performance.now() + REPORT_DELAY_MS;

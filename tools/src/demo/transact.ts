@@ -12,23 +12,26 @@ export interface Receipt {
   readonly hash: string;
   readonly block: number;
   readonly nonce: number;
-  /** When the client saw the receipt, milliseconds since 1970. */
+  /** When the client saw the receipt, as Unix time in milliseconds. */
   readonly minedAt: number;
 }
 
 export interface Sender {
   readonly user: string;
-  /** QuorumNode whose door is used, or HsmSigner with pods of its own. */
+  /** Name of the QuorumNode whose gateway is used, or of an HsmSigner with its own pods. */
   readonly node: string;
-  /** HsmSigner, where it is not the organization's of the example. */
+  /** Name of the HsmSigner. Defaults to the organization's signer in the example. */
   readonly signer?: string;
   readonly count: number;
-  /** Pause between transactions; without it each is sent when the one before is mined. */
+  /** Pause between transactions. If absent, each is sent once the previous one is mined. */
   readonly everyMs?: number;
   readonly timeoutSeconds?: number;
 }
 
-/** One Job a user, all at once, each with a session of its own; users who are not enrolled yet are so first. Every transaction comes from the organization's one HSM account. */
+/**
+ * Runs one concurrent Job per user, each with its own session, after enrolling new users. All transactions come from
+ * the organization's single HSM account.
+ */
 export async function sendTransactions(
   cluster: Cluster,
   images: Images,

@@ -1,22 +1,22 @@
 import { exportJWK, generateKeyPair, importJWK, type JWK, SignJWT } from 'jose';
 
-/** A login service of an organization, as small as it can be: one ES256 key, whose public half goes into `users-jwks`. */
+/** A minimal token issuer for an organization: one ES256 key, whose public half goes into `users-jwks`. */
 export interface Issuer {
   readonly organization: string;
   readonly issuer: string;
   readonly audience: string;
   readonly jwks: { keys: Record<string, unknown>[] };
-  /** A token for one user. `scope` is a list of `rpc://module_method` separated by blanks; lifetime in seconds. */
+  /** Issues a token for one user. `scope` is a space-separated list such as `rpc://module_method`. */
   token(subject: string, scope: string, lifetimeSeconds?: number): Promise<string>;
 }
 
-/** A private ES256 key as a JWK; what a login service keeps to itself. */
+/** Generates an issuer's private ES256 key as a JWK. */
 export async function createLoginKey(): Promise<JWK> {
   const { privateKey } = await generateKeyPair('ES256', { extractable: true });
   return exportJWK(privateKey);
 }
 
-/** The login service of an organization around its key. */
+/** Creates an organization's token issuer from its key. */
 export async function issuerOf(consortium: string, organization: string, loginKey: JWK): Promise<Issuer> {
   const kid = `${organization}-1`;
   const issuer = `https://login.${organization}.example`;
@@ -40,10 +40,10 @@ export async function issuerOf(consortium: string, organization: string, loginKe
   };
 }
 
-/** What an application needs to transact: reading the chain, asking for accounts, sending. */
+/** Scopes that an application needs to read the chain, list accounts and send transactions. */
 export const USER_SCOPE = 'rpc://eth_* rpc://net_version';
 
-/** What an administrator of the signer has besides. */
+/** The additional scope of a signer administrator. */
 export const ADMIN_SCOPE = 'signer:admin';
 
 /** Scopes of `demo-token`: enough for every example of the manual. No wildcard covers message signing or tracing. */
@@ -52,7 +52,7 @@ export const MANUAL_SCOPE = [
   `${ADMIN_SCOPE} ledger:read ledger:admin reports:sign`,
 ].join(' ');
 
-/** What token-main.ts needs to issue tokens for one user. */
+/** Settings with which token-main.ts issues tokens for one user. */
 export interface Login {
   readonly consortium: string;
   readonly organization: string;

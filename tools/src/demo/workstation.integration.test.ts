@@ -16,7 +16,7 @@ const directory = join(cache, 'demos', 'workstation-test');
 const files = filesOf(directory);
 const login = { consortium: 'demo', organization: 'alpha', user: 'alice', key: await createLoginKey() };
 
-/** With no Node.js and no kubectl in PATH. */
+/** Runs a script with only the workstation's bin folder in PATH. */
 const shell = async (script: string) => (await run('/bin/sh', ['-c', script], { env: { PATH: files.bin } })).stdout;
 
 beforeAll(async () => {
@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(cache, { recursive: true, force: true }));
 
-test('only the user can read the credentials, also after an earlier demo', async () => {
+test('only the user can read the credentials, even if an earlier demo left them readable', async () => {
   const modes = await Promise.all([directory, files.login, files.password].map((file) => stat(file)));
   expect(modes.map(({ mode }) => mode & 0o777)).toEqual([0o700, 0o600, 0o600]);
 });
@@ -62,7 +62,7 @@ test('the demo token has every scope that the manual names', async () => {
   );
 });
 
-test('--down removes the credentials when the cluster is gone already', async () => {
+test('--down removes the credentials if the cluster is already gone', async () => {
   const args = [join(import.meta.dirname, 'main.ts'), '--down', '--name', 'workstation-test'];
   await run(process.execPath, args, { env: { ...process.env, QUORUM_OPERATOR_CACHE: cache } });
   expect(existsSync(directory)).toBe(false);

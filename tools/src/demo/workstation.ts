@@ -1,4 +1,4 @@
-/** The programs and credentials behind the commands that the demo prints. */
+/** Writes the programs and credentials that the demo's printed commands use. */
 import { chmod, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { cacheDirectory, clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
@@ -12,7 +12,10 @@ import type { Issuer, Login } from './users.ts';
 
 const USER = 'alice';
 
-/** Not inside the cluster's directory, which a given cluster does not have. @throws if `name` is no cluster name */
+/**
+ * Returns the demo's directory. It is outside the cluster's directory, which an existing cluster lacks. @throws if
+ * `name` is not a valid cluster name
+ */
 export function demoDirectory(name: string): string {
   return resolve(cacheDirectory(), 'demos', basename(clusterDirectory(name)));
 }
@@ -36,7 +39,10 @@ export async function prepareWorkstation(
   return { directory, kubeconfig: resolve(cluster.kubeconfig), context: cluster.context };
 }
 
-/** Keeps other files, such as the URL of a proxy that runs during a second demo. */
+/**
+ * Writes the credentials and programs. Keeps other files, such as the URL of a proxy that is still running during a
+ * second demo.
+ */
 export async function writeWorkstation(
   directory: string,
   { login, password, kubectl }: { login: Login; password: string; kubectl: string },
@@ -48,24 +54,24 @@ export async function writeWorkstation(
   await replaceFile(files.password, password, 0o600);
   await replaceFile(join(files.bin, 'kubectl-quorum'), launcher('cli/src/main.ts'), 0o700);
   await replaceFile(join(files.bin, TOKEN_PROGRAM), launcher('tools/src/demo/token-main.ts', files.login), 0o700);
-  // It was found in PATH, which may start with this directory.
+  // kubectl came from PATH, which may start with this directory. Do not link it to itself.
   if (kubectl === join(files.bin, 'kubectl')) return;
   await rm(join(files.bin, 'kubectl'), { force: true });
   await symlink(resolve(kubectl), join(files.bin, 'kubectl'));
 }
 
-/** The mode of `writeFile` applies to new files only. */
+/** Deletes the file first, because `writeFile` applies the mode only to new files. */
 async function replaceFile(file: string, text: string, mode: number): Promise<void> {
   await rm(file, { force: true });
   await writeFile(file, `${text}\n`, { mode, flag: 'wx' });
 }
 
-/** Runs a source file with the pinned Node.js, whichever version is in PATH. */
+/** Returns a script that runs a source file with the pinned Node.js, regardless of PATH. */
 function launcher(source: string, ...args: string[]): string {
   return `#!/bin/sh\nexec ${[process.execPath, join(REPOSITORY, source), ...args].map(quote).join(' ')} "$@"`;
 }
 
-/** The environment in which `kubectl quorum` is the workstation's. */
+/** Returns an environment in which `kubectl quorum` resolves to the workstation's plugin. */
 export function environmentOf({ directory }: Workstation): NodeJS.ProcessEnv {
   return { ...process.env, PATH: [filesOf(directory).bin, process.env.PATH].join(delimiter) };
 }

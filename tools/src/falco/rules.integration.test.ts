@@ -32,7 +32,7 @@ const PRIORITIES = ['EMERGENCY', 'ALERT', 'CRITICAL', 'ERROR', 'WARNING', 'NOTIC
 const entries = readRules();
 const rules = entries.flatMap((entry) => ('rule' in entry ? [entry] : []));
 
-test('names are there once, and everything that is named is defined and used', () => {
+test('names are unique, and every macro and list is both defined and used', () => {
   const names = entries.flatMap((entry) =>
     'rule' in entry ? [entry.rule] : 'macro' in entry ? [entry.macro] : 'list' in entry ? [entry.list] : [],
   );
@@ -43,7 +43,7 @@ test('names are there once, and everything that is named is defined and used', (
   expect([...used].sort()).toEqual(names.filter((name) => name.startsWith('quorum_')).sort());
 });
 
-test('node, Tessera and signer: each has a rule on processes, and there are ones on writes and connections', () => {
+test('node, Tessera and signer each have a process rule, and rules cover files, network and memory', () => {
   const tagged = (tag: string) => rules.filter(({ tags }) => tags.includes(tag));
   for (const part of ['node', 'tessera', 'signer']) {
     expect(
@@ -57,7 +57,7 @@ test('node, Tessera and signer: each has a rule on processes, and there are ones
 describe.each(rules.map((rule) => [rule.rule, rule] as const))('%s', (_, rule) => {
   const condition = expanded(rule.condition, entries);
 
-  test('has fields that the engine knows, a priority, and tags of controls', () => {
+  test('uses only known fields, a valid priority and existing control IDs', () => {
     const text = `${condition} ${rule.output}`.replace(/"[^"]*"/g, '');
     const fields = text.match(/\b(?:container|evt|fd|k8s|proc|user)\.[a-z0-9_.]+/g) ?? [];
     expect(fields).not.toEqual([]);
@@ -68,13 +68,13 @@ describe.each(rules.map((rule) => [rule.rule, rule] as const))('%s', (_, rule) =
     expect(rule.desc.length).toBeGreaterThan(40);
   });
 
-  test('concerns pods of the ledger alone, and says which', () => {
+  test('matches only ledger pods and names the pod in its output', () => {
     expect(condition).toContain('k8s.pod.labels contains "app.kubernetes.io/managed-by:quorum-operator"');
     for (const field of ['%k8s.ns.name', '%k8s.pod.name', '%container.name']) expect(rule.output).toContain(field);
   });
 
-  /** The same engine that Falco compiles conditions by (libsinsp) is in sysdig. */
-  test.skipIf(spawnSync('sysdig', ['--version']).status !== 0)('compiles, by sysdig (apt-get install sysdig)', () => {
+  /** sysdig contains libsinsp, the engine with which Falco compiles conditions. */
+  test.skipIf(spawnSync('sysdig', ['--version']).status !== 0)('compiles with sysdig (apt-get install sysdig)', () => {
     const compile = (filter: string) => spawnSync('sysdig', ['-r', '/dev/null', filter], { encoding: 'utf8' }).stderr;
     expect(compile('proc.nonsense = 1')).toContain('filter error');
     expect(compile(condition)).not.toContain('filter error');

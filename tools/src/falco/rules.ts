@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CHART } from '../chart/helm.ts';
 
-/** Entry of a rules file of Falco. */
+/** An entry of a Falco rules file. */
 export type Entry =
   | { required_engine_version: string }
   | { macro: string; condition: string }
@@ -16,7 +16,7 @@ export function readRules(): Entry[] {
   return parse(readFileSync(RULES_FILE, 'utf8')) as Entry[];
 }
 
-/** A rule's condition with macros and lists put in, as Falco's own engine does before it compiles the filter. */
+/** Expands the macros and lists in a condition, as Falco does before compiling it. */
 export function expanded(condition: string, entries: readonly Entry[]): string {
   const macros = new Map(
     entries.flatMap((entry) => ('macro' in entry ? [[entry.macro, entry.condition] as const] : [])),

@@ -6,7 +6,7 @@ import { code, table } from './reference.ts';
 
 const FRAMEWORK = '[GoQuorum security framework](https://docs.goquorum.consensys.io/concepts/security-framework)';
 
-/** By the prefix of a control's ID: the heading, and where the requirements come from. */
+/** Heading and origin of each group of controls, by ID prefix. */
 const GROUPS: Readonly<Record<string, readonly [title: string, origin: string]>> = {
   consortium: ['Consortium', "These controls implement the framework's requirements for the consortium."],
   host: ['Host and workload', "These controls implement the framework's requirements for the host of a node."],

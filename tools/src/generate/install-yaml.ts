@@ -7,7 +7,7 @@ import { CHART, findHelm, helm, set } from '../chart/helm.ts';
 /** The manifest for installing without Helm. */
 export const INSTALL_YAML = join(CHART, '..', '..', 'install.yaml');
 
-/** Names that nobody can pull from, for the two images that every installation has of its own. */
+/** Unpullable placeholders for the two images that every installation must supply. */
 const IMAGES = {
   'images.operator': 'registry.example/quorum-operator/operator:0.1.0',
   'images.sidecar': 'registry.example/quorum-operator/signer-sidecar:0.1.0',
@@ -55,17 +55,17 @@ export async function releasedInstallYaml(chart: string, version: string): Promi
   return header + (await manifests(chart, []));
 }
 
-/** The namespace, then what Helm renders. */
+/** Returns the Namespace followed by the rendered chart. */
 async function manifests(chart: string, args: string[]): Promise<string> {
   const result = await helm(['template', 'quorum-operator', chart, '--namespace', NAMESPACE, ...args]);
   if (result.code !== 0) throw new Error(result.stderr);
-  // Helm does not manage these objects, and a tool that looks for its releases must not think so.
+  // Helm does not manage these objects, so tools must not mistake them for a Helm release.
   return (
     PREAMBLE + result.stdout.replaceAll('app.kubernetes.io/managed-by: Helm', 'app.kubernetes.io/managed-by: kubectl')
   );
 }
 
-/** Writes install.yaml where helm is at hand; says so where it is not. */
+/** Writes install.yaml, or prints a warning if helm is not available. */
 export async function writeInstallYaml(): Promise<void> {
   if (findHelm() === undefined) {
     console.error('install.yaml is left as it is: helm is neither in the cache nor in PATH');

@@ -15,7 +15,7 @@ describe('generated files', () => {
     expect(files).not.toEqual([]);
   });
 
-  test.each(files)('%s is what `npm run generate` writes', (path, content) => {
+  test.each(files)('%s matches the output of `npm run generate`', (path, content) => {
     expect(readFileSync(join(repository, path), 'utf8')).toBe(content);
   });
 });
@@ -27,18 +27,18 @@ describe.each(kindDefinitions.map((definition) => [definition.resource.kind, def
     const version = crd.spec.versions[0]!;
     const schema = version.schema.openAPIV3Schema as StructuralSchema;
 
-    test('an object the operator has not seen yet is not current for kstatus', () => {
+    test('defaults observedGeneration to -1, so that kstatus does not report a new object as current', () => {
       expect(schema).toHaveProperty('properties.status.default', { observedGeneration: -1 });
     });
 
-    test('kubectl get says whether and why', () => {
+    test('has the printer columns Ready, Reason, Message and Age', () => {
       const names = version.additionalPrinterColumns.map((column) => column.name);
       expect(names.slice(0, 2)).toEqual(['Ready', 'Reason']);
       expect(names.slice(-2)).toEqual(['Message', 'Age']);
       expect(version.additionalPrinterColumns.find((column) => column.name === 'Message')?.priority).toBe(1);
     });
 
-    test('every field is explained', () => {
+    test('has a description for every field', () => {
       const silent: string[] = [];
       walk(schema, '', (node, path) => {
         if (node.description === undefined && !/metadata$|\[\]$|\*$/.test(path)) silent.push(path);
@@ -46,7 +46,7 @@ describe.each(kindDefinitions.map((definition) => [definition.resource.kind, def
       expect(silent).toEqual([]);
     });
 
-    test('immutable fields are optional nowhere without a guard on their parent', () => {
+    test('guards every optional immutable field against being added or removed', () => {
       const unguarded: string[] = [];
       walk(schema, '', (node, path) => {
         for (const [name, child] of Object.entries(node.properties ?? {})) {
@@ -62,18 +62,18 @@ describe.each(kindDefinitions.map((definition) => [definition.resource.kind, def
   },
 );
 
-test('reserved words of CEL are escaped, or the cost estimate takes them for unbounded', () => {
+test('CEL reserved words are escaped, so that the cost estimate does not treat them as unbounded', () => {
   const crds = JSON.stringify(kindDefinitions.map(customResourceDefinition));
   const rules = [...crds.matchAll(/"rule":"(.*?[^\\])"/g)].map((match) => match[1]!);
   expect(rules.length).toBeGreaterThan(30);
   expect(rules.filter((rule) => /\.(namespace|import|package|function)\b/.test(rule))).toEqual([]);
 });
 
-test('the scan for immutable fields knows their rule', () => {
+test('the CRDs contain the rule that the immutable-field check searches for', () => {
   expect(JSON.stringify(kindDefinitions.map(customResourceDefinition))).toContain('"rule":"self == oldSelf"');
 });
 
-describe('what a CRD cannot hold is refused with its path', () => {
+describe('unsupported schemas', () => {
   test.each([
     ['a string without a bound', z.object({ a: z.string() }), /X\.a: .*maxLength/],
     ['a list without a bound', z.object({ a: z.array(z.boolean()) }), /X\.a: .*maxItems/],
@@ -82,7 +82,7 @@ describe('what a CRD cannot hold is refused with its path', () => {
     ['an integer without a format', z.object({ a: z.int() }), /X\.a: .*integer.*format/],
     ['an unknown format', z.object({ a: z.email().max(9) }), /X\.a: .*email/],
     ['a map without a bound', z.object({ a: z.record(z.string(), z.boolean()) }), /X\.a: .*maxProperties/],
-  ])('%s', (_, schema, message) => {
+  ])('refuses %s and names its path', (_, schema, message) => {
     expect(() => structuralSchema(schema, 'X')).toThrow(message);
   });
 });

@@ -1,10 +1,13 @@
-/** Every known difference between GoQuorum's JSON-RPC and the gateway's. e2e/src/signer/differential.integration.test.ts holds both to it. */
+/**
+ * A known difference between GoQuorum's JSON-RPC API and the gateway's. e2e/src/signer/differential.integration.test.ts
+ * checks the list against both.
+ */
 
 export interface Difference {
   readonly request: string;
   readonly goquorum: string;
   readonly gateway: string;
-  /** Absent: at both paths. */
+  /** If absent, the difference applies at both paths. */
   readonly only?: '/';
 }
 

@@ -1,4 +1,4 @@
-/** docs/reference/methods.md, from the gateway's own list of methods and its scope rules. */
+/** Generates docs/reference/methods.md from the gateway's method list and scope rules. */
 import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
 import {
   isFilterMethod,

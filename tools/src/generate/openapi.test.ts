@@ -4,11 +4,11 @@ import { operationDetails } from '@quorum-operator/signer-sidecar/server/gateway
 import { expect, test } from 'vitest';
 import { OPENAPI_FILE, openApiText } from './openapi.ts';
 
-test('docs/reference/signer-openapi.json is what the routes say (node tools/src/generate/openapi.ts)', () => {
+test('docs/reference/signer-openapi.json matches the routes (node tools/src/generate/openapi.ts)', () => {
   expect(readFileSync(OPENAPI_FILE, 'utf8')).toBe(openApiText());
 });
 
-test('references lead somewhere, and operations have names of their own', () => {
+test('schema references resolve, and operation IDs are unique', () => {
   const document = JSON.parse(openApiText());
   const text = JSON.stringify(document);
   const references = [...text.matchAll(/"\$ref":"#\/components\/schemas\/([^"]+)"/g)].map(([, name]) => name!);

@@ -1,4 +1,4 @@
-/** One rule of a role in the chart's templates, with the comment above it, which says why. */
+/** One RBAC rule in the chart's templates. `why` is the comment above it. */
 export interface Right {
   readonly role: string;
   readonly groups: string;
@@ -9,8 +9,8 @@ export interface Right {
 }
 
 /**
- * Rules of the roles in a template, by its text: YAML has no comments once it is parsed.
- * @throws Error for a rule that no comment explains, or that is written in another way than the rest
+ * Extracts the RBAC rules from a template's text, because parsing the YAML would drop the comments.
+ * @throws Error for a rule without a comment, or in an unexpected format
  */
 export function rightsOf(template: string): Right[] {
   return template.split(/^---\n/m).flatMap((document) => {
@@ -38,7 +38,7 @@ export function rightsOf(template: string): Right[] {
   });
 }
 
-/** The page of all rights, one table a role. */
+/** Renders the RBAC reference page, with one table per role. */
 export function rightsPage(rights: readonly Right[]): string {
   const roles = [...new Set(rights.map(({ role }) => role))];
   const tables = roles.map((role) => {

@@ -9,32 +9,32 @@ const runbooks = readRunbooks(folder);
 const linksOf = (text: string) => [...text.matchAll(/\]\(([^)#]+)(#[^)]*)?\)/g)].map(([, target]) => target!);
 const reasons = [...new Set(Object.values(reasonsByKind).flat())].sort();
 
-it('every reason has a page, and every page a reason', () => {
+it('reasons and runbook pages match one to one', () => {
   expect(runbooks.map(({ reason }) => reason)).toEqual(reasons);
 });
 
-it('the scan finds pages, and links in them', () => {
+it('the scan finds pages that contain links', () => {
   expect(runbooks.flatMap(({ text }) => linksOf(text))).not.toEqual([]);
 });
 
 describe.each(runbooks.map((runbook) => [runbook.reason, runbook] as const))('%s', (reason, { seenOn, text }) => {
-  it('is titled by its reason and says where it is seen', () => {
+  it('has its reason as the title and lists the kinds that report it', () => {
     expect(text.startsWith(`# ${reason}\n`)).toBe(true);
     const kinds = Object.keys(reasonsByKind).filter((kind) => reasonsByKind[kind]!.includes(reason));
     expect(Object.keys(reasonsByKind).filter((kind) => seenOn.includes(kind))).toEqual(kinds);
   });
 
-  it('says what it means and what to do', () => {
+  it('has the sections "What it means" and "What to do"', () => {
     for (const heading of ['What it means', 'What to do']) expect(text).toContain(`## ${heading}`);
   });
 
-  it('leads nowhere that is not there', () => {
+  it('has no broken links', () => {
     for (const link of linksOf(text).filter((target) => !target.includes(':')))
       expect(existsSync(join(folder, link)), link).toBe(true);
   });
 });
 
-it('pages that messages of the operator name are there', () => {
+it('every runbook that an operator message links to exists', () => {
   const sources = readdirSync(join(repository, 'operator', 'src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
     .map((file) => readFileSync(join(repository, 'operator', 'src', file), 'utf8'));

@@ -11,7 +11,7 @@ import { rejectionReasons } from '@quorum-operator/operator/runtime/rejection.ts
 const checklist = Object.keys(checklistReasons);
 const rejections = Object.keys(rejectionReasons);
 
-/** The closed lists of reasons, by kind. Each has a page docs/runbooks/<reason>.md. */
+/** All reasons, by kind. Each has a page docs/runbooks/<reason>.md. */
 export const reasonsByKind: Readonly<Record<string, readonly string[]>> = {
   Consortium: [...Object.keys(consortium), ...checklist, rejectionReasons.WriteRejected],
   QuorumNode: [...Object.keys(quorumNode), ...checklist, ...rejections],
@@ -22,14 +22,14 @@ export const reasonsByKind: Readonly<Record<string, readonly string[]>> = {
 
 export interface Runbook {
   readonly reason: string;
-  /** Kinds, and where on them, as the page says. */
+  /** The page's "Seen on" line: the kinds and conditions that report the reason. */
   readonly seenOn: string;
-  /** First sentence of what it means. */
+  /** First sentence of the section "What it means". */
   readonly meaning: string;
   readonly text: string;
 }
 
-/** All pages of a folder but its index, sorted by name. */
+/** Reads all pages in a folder except the index, sorted by name. */
 export function readRunbooks(folder: string): Runbook[] {
   return readdirSync(folder)
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
@@ -50,7 +50,7 @@ function firstSentence(paragraph: string): string {
   return /^.*?[.:](?= [A-Z`]|$)/.exec(paragraph)?.[0].replace(/:$/, '.') ?? paragraph;
 }
 
-/** The index of the pages: one table a kind. */
+/** Renders the runbook index, with one table per kind. */
 export function runbookIndex(runbooks: readonly Runbook[]): string {
   const sections = Object.entries(reasonsByKind).map(([kind, reasons]) => {
     const rows = runbooks

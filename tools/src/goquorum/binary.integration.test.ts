@@ -8,7 +8,7 @@ import { namedGoQuorum, provideGoQuorum } from './binary.ts';
 const root = mkdtempSync(join(tmpdir(), 'geth-'));
 const log = () => undefined;
 
-/** A stand-in for a geth binary that only prints its version. */
+/** Writes a fake geth binary that only prints its version. */
 function geth(file: string, version: string): string {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, `#!/bin/sh\necho Geth\necho '${version}'\n`, { mode: 0o755 });
@@ -30,17 +30,17 @@ afterAll(() => {
   rmSync(root, { recursive: true });
 });
 
-test("GOQUORUM_BIN comes first, relative to the user's directory", async () => {
+test("GOQUORUM_BIN takes precedence and resolves against the user's directory", async () => {
   expect(await provideGoQuorum(log, { PATH, GOQUORUM_BIN: 'named/geth', INIT_CWD: root })).toBe(named);
 });
 
-test.each([undefined, ''])("with GOQUORUM_BIN=%s, PATH is searched past go-ethereum's geth", async (GOQUORUM_BIN) => {
+test.each([undefined, ''])("with GOQUORUM_BIN=%s, the PATH search skips go-ethereum's geth", async (GOQUORUM_BIN) => {
   const env = { PATH, GOQUORUM_BIN };
   await provideGoQuorum(log, env);
   expect(env.GOQUORUM_BIN).toBe(inPath);
 });
 
-test('the copy from the official image comes last, and leaves clusters with the image itself', async () => {
+test('the binary from the official image is the last resort, and does not replace that image in clusters', async () => {
   const env: NodeJS.ProcessEnv = { PATH: dirname(ethereum) };
   await provideGoQuorum(log, env);
   expect([env.GOQUORUM_BIN, namedGoQuorum(env)]).toEqual([fromImage, undefined]);

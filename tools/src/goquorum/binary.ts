@@ -15,7 +15,7 @@ async function isGoQuorum(file: string): Promise<boolean> {
   return /^Quorum Version: /m.test(result?.stdout ?? '');
 }
 
-/** The absolute path in GOQUORUM_BIN, unless `provideGoQuorum` set it to the copy from the official image. */
+/** Returns the absolute path in GOQUORUM_BIN, unless `provideGoQuorum` set it to the copy from the official image. */
 export function namedGoQuorum(env: NodeJS.ProcessEnv): string | undefined {
   if (!env.GOQUORUM_BIN || env.GOQUORUM_BIN === extractedPath(OFFICIAL.quorum, IN_IMAGE)) return undefined;
   // npm runs scripts in the repository. INIT_CWD is where the user typed the command.

@@ -4,33 +4,33 @@ import { diagnose, type WatchedValidator } from '@quorum-operator/operator/contr
 import { Load } from './load.ts';
 import { LocalNetwork, type LocalNetworkOptions, type LocalNode } from './local-network.ts';
 
-/** What is done about a chain that stands still although a quorum of validators is back. */
+/** The response to a chain that stays halted after a quorum of validators is back. */
 export type Remedy = 'nothing' | 'operator' | 'all at once';
 
 export interface HaltResult {
-  /** Seconds from the return of the missing validators to the next block; undefined: none came in time. */
+  /** Seconds from the return of the missing validators to the next block, or undefined on timeout. */
   readonly seconds?: number | undefined;
-  /** Survivors that were restarted before the block came. */
+  /** Number of validator restarts before that block. */
   readonly restarts: number;
 }
 
 export interface HaltOptions {
   readonly network: LocalNetworkOptions;
-  /** Transactions a second, 0 for an idle chain. */
+  /** Transactions per second, or 0 for an idle chain. */
   readonly perSecond: number;
-  /** Seconds that the chain stands still for want of validators. */
+  /** Seconds without a quorum. */
   readonly haltSeconds: number;
   readonly remedy: Remedy;
-  /** Seconds after which waiting for a block ends. */
+  /** Timeout for the next block. */
   readonly patienceSeconds: number;
 }
 
-/** Seconds between end and start of a process that is restarted, which a pod needs to be made. */
+/** Downtime of a restarted process, which simulates pod creation. */
 const AWAY_SECONDS = 5;
-/** Age of a last block, seconds, up to which the operator calls it fresh with these settings. */
+/** Maximum block age that the operator treats as fresh with these settings. */
 const FRESH_SECONDS = 3 * consensusDefaults.blockPeriodSeconds + 2 * consensusDefaults.requestTimeoutSeconds;
 
-/** Kills one validator more than the network tolerates, brings them back, and measures until the first block. */
+/** Kills one validator more than the network tolerates, restarts them, and measures the time to the first block. */
 export async function haltAndRecover(binary: string, options: HaltOptions): Promise<HaltResult> {
   const network = await LocalNetwork.start(binary, options.network);
   const load = new Load(network, options.perSecond || 1);
@@ -64,13 +64,13 @@ export async function haltAndRecover(binary: string, options: HaltOptions): Prom
   }
 }
 
-/** Carries out a remedy until it is told that it is over. */
+/** Applies a remedy until `ended` is set. */
 class Acting {
   restarts = 0;
   ended = false;
   readonly #network: LocalNetwork;
   readonly #options: LocalNetworkOptions;
-  /** When geth of each validator was started. */
+  /** Start time of each validator's geth. */
   readonly #started: Map<LocalNode, Date>;
   #quorumSince: Date | undefined;
 
@@ -86,11 +86,11 @@ class Acting {
     if (how === 'all at once') await Promise.all(survivors.map((node) => this.#restart(node)));
     while (how === 'operator' && !this.ended) {
       await this.#step();
-      await sleep(2_000); // the operator looks every five seconds
+      await sleep(2_000); // the operator reconciles every five seconds
     }
   }
 
-  /** Looks at the validators as the operator does, and does what it would do. */
+  /** Runs the operator's halt diagnosis on the validators and carries out its result. */
   async #step(): Promise<void> {
     const nodes = this.#network.validators;
     const watched = await Promise.all(nodes.map((node) => this.#watch(node)));

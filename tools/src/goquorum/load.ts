@@ -7,14 +7,14 @@ const TRANSFER = { to: `0x${'42'.repeat(20)}`, value: 0n, gasLimit: 21_000n, gas
 
 interface Sender {
   readonly wallet: ReturnType<typeof Wallet.createRandom>;
-  /** Index of the node that it prefers. */
+  /** Index of the sender's preferred node. */
   readonly node: number;
   nonce: number;
 }
 
 /**
- * Constant load: one account a node, in turns. A node that does not take a transaction is passed over, as a client with several addresses
- * does; a transaction that a node took is never sent again, so one that gets lost stays lost.
+ * Constant load from one account per node, in rotation. If a node refuses a transaction, the next node gets it, as with
+ * a client that has several endpoints. An accepted transaction is never resent, so losses are visible.
  */
 export class Load {
   readonly #network: LocalNetwork;
@@ -34,14 +34,14 @@ export class Load {
     this.#running = this.#run();
   }
 
-  /** Ends the load. @returns how many transactions nodes have taken. */
+  /** Stops the load. @returns the number of accepted transactions */
   async stop(): Promise<number> {
     this.#stop = true;
     await this.#running;
     return this.#sent.length;
   }
 
-  /** Transactions that have no receipt at any node, after some time for the last ones. */
+  /** Returns the transactions that have no receipt on any node after waiting up to `seconds`. */
   async lost(seconds = 60): Promise<string[]> {
     let missing = this.#sent;
     const deadline = performance.now() + seconds * 1000;

@@ -25,11 +25,11 @@ export interface LocalNode {
 
 export interface LocalNetworkOptions {
   readonly validators: number;
-  /** Nodes that are no validators, after the validators in `nodes`. Default 0. */
+  /** Number of non-validators. They follow the validators in `nodes`. Default 0. */
   readonly members?: number;
-  /** Seconds; `uncapped` leaves the cap out of the genesis, as networks of others do. Default: that of new networks. */
+  /** `uncapped` omits the cap from the genesis, as in imported networks. Defaults to the value for new networks. */
   readonly maxRequestTimeoutSeconds?: number | 'uncapped';
-  /** Value of --miner.recommit in place of ours. */
+  /** Overrides the operator's --miner.recommit. */
   readonly recommit?: string;
   /** Accounts of the genesis. Default: none. */
   readonly alloc?: Parameters<typeof createGenesis>[0]['alloc'];
@@ -37,43 +37,43 @@ export interface LocalNetworkOptions {
   readonly gcMode?: 'Archive' | 'Full';
   /** `spec.rpc.tracing.enabled` of every node. */
   readonly tracing?: boolean;
-  /** As on nodes that name a signer. */
+  /** Enables GraphQL, as on nodes that reference a signer. */
   readonly graphql?: boolean;
   /** Default QBFT. */
   readonly algorithm?: 'QBFT' | 'IBFT';
-  /** Default: that of new networks. */
+  /** Defaults to the value for new networks. */
   readonly epochLength?: number;
-  /** Keys of the first nodes. Default: new ones, as the operator makes them. */
+  /** Keys of the first nodes. Other nodes get keys from the operator's generator. */
   readonly keys?: readonly NodeKey[];
   /**
-   * The first run that the operator's pods make on an empty volume. It changes nothing where all keys sort alike, as those that the operator makes do: default
-   * false.
+   * Performs the first run that the operator's pods do on an empty volume. Default false, because it has no effect when
+   * all keys sort alike, as generated keys do.
    */
   readonly firstRun?: boolean;
-  /** Keys, genesis and lists of peers as an operator gave them, by index of the node; hosts in enodes are replaced. */
+  /** Keys, genesis and peer lists that an operator produced, by node index. Hosts in enodes are replaced. */
   readonly given?: {
     readonly keys: readonly NodeKey[];
     genesis(index: number): string;
     staticNodes(index: number): readonly string[];
     permissionedNodes(index: number): readonly string[];
   };
-  /** Of every node: URL, and the folder with ca.crt, tls.crt and tls.key. */
+  /** The Tessera of every node: its URL, and the folder with ca.crt, tls.crt and tls.key. */
   readonly transactionManager?: { readonly url: string; readonly folder: string };
-  /** In place of `transactionManager`: one per member, by index among the members. Validators then have none. */
+  /** Alternative to `transactionManager`: one Tessera per member, in member order. Validators then have none. */
   readonly memberTesseras?: readonly { readonly url: string; readonly folder: string }[];
-  /** False: the genesis has Berlin, and no private transactions. Default: true. */
+  /** If false, the genesis enables Berlin and has no private transactions. Default true. */
   readonly privacy?: boolean;
   /** `genesis.create.privacyEnhancements`. */
   readonly privacyEnhancements?: boolean;
-  /** A key store with an account that geth unlocks, as no node of ours ever has one: to show what geth does with it. */
+  /** A keystore account for geth to unlock. The operator never does this; tests use it to show geth's behaviour. */
   readonly unlocked?: { readonly keystore: string; readonly address: string; readonly passwordFile: string };
-  /** One node runs Raft at this port in place of QBFT, as no node of ours ever does. */
+  /** Runs a single Raft node on this port instead of QBFT. The operator never does this. */
   readonly raftPort?: number;
 }
 
 /**
- * The genesis and the arguments that the operator makes, given to a real GoQuorum without a cluster in between:
- * validators as processes on loopback. Only ports and paths are replaced.
+ * Runs real GoQuorum processes on loopback, without a cluster, using the operator's genesis and flags. Only ports and
+ * paths are replaced.
  */
 export class LocalNetwork {
   readonly nodes: readonly LocalNode[];
@@ -88,12 +88,12 @@ export class LocalNetwork {
     this.nodes = nodes;
   }
 
-  /** The nodes of the genesis. */
+  /** The validators in the genesis. */
   get validators(): readonly LocalNode[] {
     return this.nodes.slice(0, this.#options.validators);
   }
 
-  /** Makes keys and genesis, initialises and starts all nodes. */
+  /** Generates keys and a genesis, then initialises and starts all nodes. */
   static async start(binary: string, options: LocalNetworkOptions): Promise<LocalNetwork> {
     const { validators, members = 0, maxRequestTimeoutSeconds } = options;
     const folder = mkdtempSync(join(tmpdir(), 'goquorum-network-'));
@@ -140,7 +140,7 @@ export class LocalNetwork {
     const index = this.nodes.indexOf(node);
     const query = `discport=0${raftPort === undefined ? '' : `&raftport=${raftPort}`}`;
     const here = this.nodes.map(({ key, peerPort }) => `enode://${key.publicKey}@127.0.0.1:${peerPort}?${query}`);
-    // Of the enodes that were given the identity counts; the host is that of a Service.
+    // Match the given enodes by public key, because their hosts are Service names.
     const local = (enodes: readonly string[]) =>
       here.filter((enode) => enodes.some((one) => one.includes(enode.slice(8, 8 + 128))));
     writeFileSync(join(node.folder, 'nodekey'), node.key.nodekey, { mode: 0o400 });
@@ -154,14 +154,14 @@ export class LocalNetwork {
     if (this.#options.firstRun) this.firstRun(node);
   }
 
-  /** The genesis that a node was given last. */
+  /** Reads the genesis that was last written for a node. */
   genesis(node: LocalNode): string {
     return readFileSync(join(node.folder, 'genesis.json'), 'utf8');
   }
 
   /**
-   * `geth init` on a node that does not run, as its pod does before each start.
-   * @returns the words with which geth refuses.
+   * Runs `geth init` on a stopped node, as its pod does before each start.
+   * @returns geth's error message, or undefined on success
    */
   initialise(node: LocalNode, genesis: string): string | undefined {
     const file = join(node.folder, 'genesis.json');
@@ -173,7 +173,7 @@ export class LocalNetwork {
     return status === 0 ? undefined : (/^Fatal: (.*)$/m.exec(stderr)?.[1] ?? `exit code ${status}`);
   }
 
-  /** What follows the first `geth init` of a pod. */
+  /** Runs the step that follows a pod's first `geth init`. */
   firstRun(node: LocalNode): void {
     const { status, stderr } = spawnSync(this.#binary, firstRunFlags(node.folder, CHAIN_ID), {
       env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH },
@@ -183,8 +183,8 @@ export class LocalNetwork {
   }
 
   /**
-   * Starts a node that does not run.
-   * @param without flags to leave out, to show what happens then
+   * Starts a stopped node.
+   * @param without flags to omit, for tests of their effect
    */
   async run(node: LocalNode, without: readonly string[] = []): Promise<void> {
     const log = openSync(join(node.folder, 'geth.log'), 'a');
@@ -199,7 +199,7 @@ export class LocalNetwork {
     });
   }
 
-  /** @returns the exit code, null when the signal ended it. */
+  /** @returns the exit code, or null if the signal killed the process */
   async stop(node: LocalNode, signal: NodeJS.Signals): Promise<number | null> {
     const child = node.process;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
@@ -223,7 +223,7 @@ export class LocalNetwork {
     return Number(await this.call<string>(node, 'eth_blockNumber'));
   }
 
-  /** Waits until something holds; errors of a node that is not up yet count as "not yet". */
+  /** Waits for a condition. Errors count as false, because a node may still be starting. */
   async until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + seconds * 1000;
     while (performance.now() < deadline) {
@@ -234,7 +234,7 @@ export class LocalNetwork {
     throw new Error(`timed out after ${seconds} s waiting for: ${what}\n${await this.standing()}\n${log.join('\n')}`);
   }
 
-  /** Head, peers and proposals of each node, for the message of a test that failed. */
+  /** Describes each node's head, peers, votes and validator set, for failure messages. */
   async standing(): Promise<string> {
     const lines = this.nodes.map(async (node, index) => {
       try {
@@ -248,14 +248,14 @@ export class LocalNetwork {
     return (await Promise.all(lines)).join('\n');
   }
 
-  /** Ends all processes and removes their files. */
+  /** Kills all processes and removes their files. */
   async remove(): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.stop(node, 'SIGKILL')));
     rmSync(this.#folder, { recursive: true, force: true });
   }
 }
 
-/** Replaces what is the same in every pod but must differ between processes of one machine. */
+/** Returns the operator's geth flags, with ports and paths that are unique on this host. */
 async function localFlags(
   node: LocalNode,
   { transactionManager, unlocked, recommit, gcMode, raftPort, tracing, graphql }: LocalNetworkOptions,
@@ -307,7 +307,7 @@ function withoutCap(json: string): string {
   return JSON.stringify(genesis);
 }
 
-/** GoQuorum runs Raft with a genesis that names no other consensus. */
+/** Removes the consensus settings from a genesis, which GoQuorum requires for Raft. */
 function forRaft(json: string): string {
   const { config, ...genesis } = JSON.parse(json) as { config: Record<string, unknown> };
   const { qbft: _, ibft: __, istanbul: ___, ...rest } = config;

@@ -5,28 +5,28 @@ import { longestGap } from './roll-out.ts';
 
 interface AwayOptions {
   readonly network: LocalNetworkOptions;
-  /** Transactions a second. */
+  /** Transactions per second. */
   readonly perSecond: number;
-  /** Seconds from the kill to the return. */
+  /** Seconds from the kill to the restart. */
   readonly awaySeconds: number;
-  /** Seconds that it has to propose again. */
+  /** Timeout for the validator's next proposal. */
   readonly patienceSeconds: number;
 }
 
 export interface AwayResult {
-  /** Blocks that the others made meanwhile. */
+  /** Blocks that the other validators sealed during the outage. */
   readonly blocks: number;
-  /** Longest time between two blocks from the kill until it proposed again, seconds; what was still open then counts. */
+  /** Longest gap between blocks in seconds, from the kill until the validator proposed again. An ongoing gap counts. */
   readonly gap: number;
-  /** Seconds from its return to its next block; undefined: none came in time. */
+  /** Seconds from the restart to the validator's next block, or undefined on timeout. */
   readonly seconds?: number | undefined;
   readonly sent: number;
   readonly lost: number;
 }
 
 /**
- * Kills one validator under constant load and brings it back: what the network tolerates, and what stops real ones for good when each new
- * transaction starts the time-out of the round again.
+ * Kills and restarts one validator under constant load. A network should tolerate this, but it halts permanently if
+ * each new transaction resets the round timeout.
  */
 export async function oneAway(binary: string, options: AwayOptions): Promise<AwayResult> {
   const network = await LocalNetwork.start(binary, options.network);

@@ -14,21 +14,21 @@ import {
 } from '@quorum-operator/operator/domain/rollout/seals.ts';
 import type { LocalNetwork, LocalNode } from './local-network.ts';
 
-/** Age of a last block, seconds, up to which the operator calls it fresh with these settings. */
+/** Maximum block age that the operator treats as fresh with these settings. */
 const FRESH_SECONDS = 3 * consensusDefaults.blockPeriodSeconds + 2 * consensusDefaults.requestTimeoutSeconds;
 const DEADLINE_SECONDS = 300;
 
 export interface Step {
   readonly node: string;
-  /** Seconds that it waited for its turn. */
+  /** Seconds that the node waited for its turn. */
   readonly waited: number;
-  /** Exit code of geth, null when a signal ended it. */
+  /** Exit code of geth, or null if a signal killed it. */
   readonly exitCode: number | null;
-  /** Seconds from its stop until it counts again. */
+  /** Seconds from the node's stop until it had recovered. */
   readonly seconds: number;
 }
 
-/** In the place of the doors: the same calls, straight to the nodes' loopback ports. */
+/** A fake gateway client that sends the same requests directly to the nodes' loopback ports. */
 function doorsOf(network: LocalNetwork): Pick<DoorClient, 'consensus'> {
   return {
     consensus: (target: DoorTarget, method: string, params: readonly unknown[] = []) =>
@@ -44,8 +44,8 @@ const targetOf = (node: LocalNode): DoorTarget => ({
 });
 
 /**
- * Restarts every node once, by the operator's own rules: members first, then validators, each when all have sealed.
- * @param awaySeconds time between end and start of a process, which a pod needs to be made
+ * Restarts every node once by the operator's rollout rules: members first, then each validator once all are sealing.
+ * @param awaySeconds downtime of each process, which simulates pod creation
  */
 export async function rollOut(
   network: LocalNetwork,
@@ -88,8 +88,8 @@ export async function rollOut(
 }
 
 /**
- * Waits until the rule lets the node be stopped.
- * @param started when those that were restarted began to run
+ * Waits until the rollout rules allow stopping the node.
+ * @param started start times of the nodes that were already restarted
  */
 async function turn(
   network: LocalNetwork,
@@ -150,7 +150,7 @@ async function asOther(network: LocalNetwork, node: LocalNode, outdated: readonl
   };
 }
 
-/** Waits until the restarted node counts again. */
+/** Waits until the rollout rules consider the restarted node recovered. */
 async function counts(network: LocalNetwork, node: LocalNode, stopped: number): Promise<void> {
   const doors = doorsOf(network);
   const seated = network.validators.includes(node);
@@ -201,7 +201,7 @@ async function isFresh(network: LocalNetwork, node: LocalNode): Promise<boolean>
   return Date.now() / 1000 - time <= FRESH_SECONDS;
 }
 
-/** Longest time between two blocks in a range, seconds, by their own timestamps. */
+/** Returns the longest gap between block timestamps in a range, in seconds. */
 export async function longestGap(network: LocalNetwork, node: LocalNode, from: number, to: number): Promise<number> {
   const doors = doorsOf(network);
   let longest = 0;

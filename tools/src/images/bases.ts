@@ -6,13 +6,13 @@ import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { type Engine, run, succeeds } from './engine.ts';
 
 const SUITE = 'bookworm';
-/** The layout is merged already; this stands in for `usrmerge`, which brings all of Perl. */
+/** /usr is already merged, so this replaces `usrmerge`, which pulls in all of Perl. */
 const PACKAGES = ['usr-is-merged'];
 const PURGED = ['usrmerge', 'perl', 'perl-modules-5.36', 'libperl5.36', 'libgdbm-compat4', 'libgdbm6'];
-/** What nobody reads in a container; the same that Debian's own slim images leave out. */
+/** Documentation and locales, which Debian's slim images also omit. */
 const EXCLUDED = ['/usr/share/man/*', '/usr/share/doc/*', '/usr/share/info/*', '/usr/share/locale/*'];
 const REPOSITORY = 'quorum-operator.local';
-/** What the official Node image has for compiling native modules. */
+/** Adds the tools that the official Node.js image has for compiling native modules. */
 const COMPILER = [
   'RUN apt-get update && apt-get install -y --no-install-recommends g++ make python3',
   'COPY include /usr/local/include',
@@ -23,9 +23,9 @@ const COMPILER = [
 type Log = (line: string) => void;
 
 export interface Bases {
-  /** Values of the Dockerfile's NODE_IMAGE, BUILD_IMAGE and DEBIAN_IMAGE; empty: the defaults of the Dockerfile. */
+  /** Build arguments NODE_IMAGE, BUILD_IMAGE and DEBIAN_IMAGE. Empty for the Dockerfile's defaults. */
   args: Record<string, string>;
-  /** Changes when a base does. */
+  /** Changes whenever a base image changes. */
   fingerprint: string;
 }
 
@@ -33,8 +33,8 @@ export interface Bases {
 export const OFFICIAL_BASES: Bases = { args: {}, fingerprint: 'dockerfile' };
 
 /**
- * Base images for this host's architecture that need no registry: Debian is made from its package mirror, and Node is
- * the binary of the npm package `node`, at the version of the lockfile. Needs root.
+ * Builds base images for this host's architecture without a registry. Debian comes from its package mirror, and Node.js
+ * from the npm package `node` at the lockfile's version. Needs root.
  * @param compiler whether BUILD_IMAGE must be able to build the programs from source
  */
 export async function localBases(engine: Engine, cache: string, compiler: boolean, log: Log): Promise<Bases> {
@@ -97,7 +97,7 @@ async function makeDebian(engine: Engine, image: string, rootfs: string, log: Lo
   await engine.importRootfs(rootfs, image);
 }
 
-/** Removes bases that nothing uses any more. Images built on one keep its layers. */
+/** Removes unused base images. Images built on them keep their layers. */
 async function prune(engine: Engine, cache: string, kept: Record<string, string>): Promise<void> {
   for (const [name, hash] of Object.entries(kept)) {
     for (const tag of await engine.tags(`${REPOSITORY}/${name}`)) {
@@ -110,7 +110,7 @@ async function prune(engine: Engine, cache: string, kept: Record<string, string>
   }
 }
 
-/** Node for the images: the npm package of the lockfile, so that images and tests run the same one. */
+/** Locates the lockfile's `node` package, so that images and tests run the same Node.js. */
 async function nodePackage(): Promise<{ version: string; folder: string }> {
   const file = createRequire(import.meta.url).resolve('node/package.json');
   const { version } = JSON.parse(await readFile(file, 'utf8')) as { version: string };

@@ -12,7 +12,10 @@ import { addPrograms, type Programs, whyFromSource } from './programs.ts';
 export const REPOSITORY = 'quorum-operator.local';
 const KEPT_ARCHIVES = 3;
 
-/** Targets of the Dockerfile; `program` says that scripts/bundle.mjs makes what is in it, `files` what else is. */
+/**
+ * Targets of the Dockerfile. `program` means that scripts/bundle.mjs builds the content, and `files` lists other
+ * inputs.
+ */
 const TARGETS = {
   operator: { program: true, files: [] },
   'signer-sidecar': { program: true, files: [] },
@@ -42,20 +45,20 @@ export interface BuiltImage {
 }
 
 export interface BuildImagesOptions {
-  /** Default: all, of those around a binary at hand only the ones whose binary is given. */
+  /** Default: all targets, except those that wrap an external binary that is not given. */
   targets?: ImageTarget[];
   /** Path of a GoQuorum `geth` for linux, which becomes the image `fixture-goquorum`. */
   goquorumBinary?: string;
-  /** Path of a vault server, which is in the image `fixture-vault`. */
+  /** Path of a Vault server binary for the image `fixture-vault`. */
   vaultBinary?: string;
-  /** Path of CloudNativePG's `manager`, which is in the image `fixture-cloudnative-pg`. */
+  /** Path of CloudNativePG's `manager` binary for the image `fixture-cloudnative-pg`. */
   cloudNativePgBinary?: string;
-  /** Such as `arm64`. Default: the engine's own. */
+  /** For example `arm64`. Defaults to the engine's architecture. */
   architecture?: string;
   log?: (line: string) => void;
 }
 
-/** Images around a program that nobody here makes: its place in the build context, and the option that gives it. */
+/** Images that wrap an external binary: its path in the build context, and the option that supplies it. */
 const AROUND = {
   'fixture-goquorum': { file: 'goquorum/geth', option: 'goquorumBinary', what: 'a GoQuorum geth binary for Linux' },
   'fixture-vault': { file: 'vault/vault', option: 'vaultBinary', what: 'a Vault server binary for Linux' },
@@ -68,16 +71,16 @@ const AROUND = {
 
 const isAround = (target: ImageTarget): target is keyof typeof AROUND => target in AROUND;
 
-/** Folder of everything that is made once and kept. */
+/** Returns the root folder of the build cache. */
 export function cacheFolder(): string {
   const base = process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache');
   return process.env.QUORUM_OPERATOR_CACHE || path.join(base, 'quorum-operator');
 }
 
 /**
- * Builds images and writes each as a tarball in the cache. The tag is a hash of what goes into the image, so an image
- * whose content is the same is neither built nor written again.
- * @throws Error of one line, saying what is missing or which target failed and why.
+ * Builds images and saves each as a tarball in the cache. The tag is a hash of the image's inputs, so an unchanged
+ * image is neither built nor saved again.
+ * @throws a one-line Error that names the missing input or the failed target
  */
 export async function buildImages(options: BuildImagesOptions = {}): Promise<BuiltImage[]> {
   const log = options.log ?? (() => {});
@@ -99,8 +102,8 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
           built.set(target, await ensureArchive(engine, builder, target, log));
         }
       };
-      // Images with a program share layers, so they are built in order. The others are built beside them.
-      // Both must end before the build context is removed.
+      // Images with a program share layers, so they are built in order, concurrently with the others. Both groups must
+      // finish before the build context is removed.
       for (const lane of await Promise.allSettled([buildInOrder(true), buildInOrder(false)])) {
         if (lane.status === 'rejected') throw lane.reason;
       }
@@ -120,7 +123,7 @@ export interface BuilderOptions {
   targets: readonly ImageTarget[];
   /** A reason to build the programs inside the image even if the host's would fit. */
   fromSource?: string;
-  /** Default: the engine's own. */
+  /** Defaults to the engine's architecture. */
   architecture?: string;
   binaries?: Binaries;
   log: (line: string) => void;
@@ -129,11 +132,11 @@ export interface BuilderOptions {
 /** Builds targets of the Dockerfile from one snapshot of the sources. */
 export interface Builder {
   build(target: ImageTarget, options: Pick<BuildOptions, 'image' | 'platform'>): Promise<void>;
-  /** Hash of everything that a target is made of: its files, the Dockerfile and its base. */
+  /** Hashes all inputs of a target: its files, the Dockerfile and its base image. */
   contentTag(target: ImageTarget): Promise<string>;
 }
 
-/** Prepares the build context and the base images. One process at a time does so; the others wait. */
+/** Prepares the build context and the base images, under a lock that other processes wait for. */
 export async function withBuilder<T>(options: BuilderOptions, use: (builder: Builder) => Promise<T>): Promise<T> {
   const { engine, targets, binaries = {}, log } = options;
   const cache = imageCache();
@@ -206,7 +209,7 @@ async function buildArchive(
   log(`images: ${image} ${Math.round(size / 1e6)} MB in ${seconds} s`);
 }
 
-/** Adds what the targets copy besides their programs. */
+/** Adds the targets' other input files to the build context. */
 async function addFiles(
   context: string,
   targets: readonly ImageTarget[],

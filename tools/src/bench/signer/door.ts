@@ -15,10 +15,10 @@ import { type Sample, sample } from './sample.ts';
 import { DATA, GAS, TO } from './transactions.ts';
 import { IN_FLIGHT, type Way } from './ways.ts';
 
-/** As beginAndOpen sets it. */
+/** Must match the password that beginAndOpen sets. */
 const PASSWORD = 'correct horse battery staple';
 
-/** On SIGUSR2 the door collects its garbage: what is left is what it holds. */
+/** Makes the gateway collect garbage on SIGUSR2, so that its retained memory can be measured. */
 const COLLECTED = 'data:text/javascript,process.on("SIGUSR2",()=>globalThis.gc())';
 
 export interface DoorWays {
@@ -26,23 +26,23 @@ export interface DoorWays {
   readonly https: Way;
   /** eth_sendTransaction, with a nonce from Postgres */
   readonly send: Way;
-  /** eth_signTransaction, from a process of its own. */
+  /** Sends eth_signTransaction from a separate process. */
   readonly generator: Generator;
-  /** Has a password derived. */
+  /** Opens a session, which costs one password derivation. */
   openSession(): Promise<void>;
-  /** The door's, itself first. */
+  /** Process IDs of the gateway, followed by its descendants. */
   readonly processes: readonly number[];
-  /** Has the door collect its garbage. */
+  /** Makes the gateway collect garbage. */
   collect(): Promise<void>;
-  /** Where the door is, and the authority of its certificate. */
+  /** The gateway's port and CA certificate. */
   readonly target: { readonly port: number; readonly caFile: string };
-  /** CPU seconds of Postgres since its start; it is not among the door's processes. */
+  /** CPU seconds of Postgres since its start. Postgres is not in `processes`. */
   databaseCpuSeconds(): number;
 }
 
 /**
- * The door as its own process, with TLS, tokens, limits and an audit entry a signature in Postgres. The load generator is
- * this process and is not counted, nor is the stand-in for the node or the database.
+ * Starts the gateway as its own process, with TLS, tokens, rate limits and one audit entry in Postgres per signature.
+ * Samples exclude the CPU time of the load generator (this process), the node stand-in and the database.
  */
 export async function doorWays(token: TestToken): Promise<DoorWays> {
   const [postgres, node] = await Promise.all([TestPostgres.start(), startNode()]);
@@ -105,7 +105,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
     openSession,
     processes,
     collect: async () => {
-      // once more for what was let go by the first
+      // The second collection frees what the first one released.
       for (let time = 0; time < 2; time += 1) {
         process.kill(gateway.pid, 'SIGUSR2');
         await sleep(500);
@@ -117,7 +117,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
   };
 }
 
-/** A stand-in for the node: takes every transaction, at once, and knows of no block that holds them. */
+/** Starts a node stand-in that accepts every transaction immediately and never mines any. */
 async function startNode(): Promise<Server> {
   const block = { number: '0x1', gasLimit: '0x3938700', timestamp: '0x1' };
   const answer = (method: string, params: string[]): unknown => {

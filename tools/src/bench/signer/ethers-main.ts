@@ -1,7 +1,8 @@
 /**
- * The straightforward ways, as a process of its own: ethers' Transaction, one blocking signature after the other, ethers'
- * recovery. With `article` as the article on HSM offload does it: for each request the password is derived, the PIN
- * unsealed, and the token logged in to and out of. Reads `{options, signatures}` lines from stdin and answers each with a sample.
+ * Naive signer baselines in a separate process: ethers' Transaction, sequential blocking signatures and ethers'
+ * recovery. With `article`, it follows the article on HSM offload: each request derives the password key, unseals the
+ * PIN, and logs in to and out of the token. Reads an EthersStart line and then `{signatures}` lines from stdin, and
+ * prints a Sample for each.
  */
 import { createCipheriv, createDecipheriv, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
@@ -26,10 +27,10 @@ const hex = (value: Uint8Array) => `0x${Buffer.from(value).toString('hex')}`;
 
 type Session = ReturnType<typeof login>;
 
-/** PBKDF2 by OWASP's guidance for SHA-256. */
+/** OWASP's recommended PBKDF2 iterations for SHA-256. */
 const ITERATIONS = 600_000;
 
-/** A PIN sealed under a password, as the article keeps it, and how it is opened again. */
+/** Seals a PIN under a password, as the article does, and returns a function that unseals it. */
 function sealedPin(pin: string): () => string {
   const [salt, iv] = [randomBytes(16), randomBytes(12)];
   const key = () => pbkdf2Sync('a password of twenty', salt, ITERATIONS, 32, 'sha256');

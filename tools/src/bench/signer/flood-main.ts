@@ -1,7 +1,7 @@
 /**
- * A flood, in a process of its own so that its CPU is nobody else's: requests without a token, with none that is valid, and handshakes
- * that lead to nothing, as fast as the door takes them or PER-SECOND. `flood-main.ts PORT CA-FILE [PER-SECOND]`; ends with its input, and
- * writes what it did.
+ * Floods the gateway with requests that have no token or an invalid one, at full speed or at PER-SECOND. It is a
+ * separate process so that its CPU time is counted separately. Usage: `flood-main.ts PORT CA-FILE [PER-SECOND]`. Prints
+ * its counts and exits when stdin closes.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -9,9 +9,9 @@ import { Agent, request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const CONNECTIONS = 32;
-/** Senders, each with an address of its own. */
+/** Number of distinct source addresses. */
 const ADDRESSES = 8;
-/** A connection that is dropped is tried again after this long: who is refused at once has nothing else to wait for. Milliseconds. */
+/** Delay before retrying a dropped connection, which would otherwise be a busy loop. */
 const AGAIN_MS = 5;
 
 const [port, caFile, perSecond] = process.argv.slice(2);
@@ -21,7 +21,7 @@ const counts = { tried: 0, answered: 0, dropped: 0 };
 let running = true;
 let nextAt = performance.now();
 
-/** Waits for its turn where there is a pace. */
+/** Waits for the next slot if the flood is rate-limited. */
 async function turn(): Promise<void> {
   if (perSecond === undefined) return;
   const wait = nextAt - performance.now();

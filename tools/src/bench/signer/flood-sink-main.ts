@@ -1,6 +1,6 @@
 /**
- * What a flood runs into for comparison: drops every connection as the door does those of banned addresses, and does nothing else.
- * Writes its port; ends with its input.
+ * Control target for the flood. It only drops every connection, as the gateway does for banned addresses. Prints its
+ * port, and exits when stdin closes.
  */
 
 import type { AddressInfo } from 'node:net';

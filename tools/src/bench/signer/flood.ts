@@ -12,31 +12,30 @@ import type { Way } from './ways.ts';
 
 const program = (name: string) => fileURLToPath(new URL(`./${name}`, import.meta.url));
 
-/** What a flood did. */
 export interface FloodCounts {
   readonly tried: number;
   readonly answered: number;
-  /** Connections ended before TLS. */
+  /** Connections dropped before TLS. */
   readonly dropped: number;
-  /** Of its own process: what it takes of the cores whoever it goes to. */
+  /** CPU time of the flood process itself. */
   readonly cpuSeconds: number;
 }
 
 export interface FloodResult {
   /**
-   * Good requests a CPU second of the door while it is flooded, against those without a flood: what the flood leaves of the rate where
-   * the door is what bounds it. CPU seconds, because the flood and all other programs of this machine share its cores with the door.
+   * Valid requests per gateway CPU second during a flood, relative to no flood. This is the remaining throughput when
+   * the gateway is the bottleneck. It uses CPU time because the flood and other programs share the gateway's cores.
    */
   readonly rateRatio: number;
   /**
-   * By the clock: the rate of good requests while the door is flooded, against that while as many connections a second as it dropped go to
-   * another program that drops them. The flood's own process competes for the cores both times, so this is what it takes through the door.
+   * Wall-clock rate of valid requests during a flood, relative to a control run in which another program drops as many
+   * connections per second. The flood competes for the cores in both runs, so this isolates its effect on the gateway.
    */
   readonly doorWallRatio: number;
-  /** By the clock against no flood at all. */
+  /** Wall-clock rate relative to no flood. */
   readonly wallRatio: number;
   readonly flood: FloodCounts & { readonly perSecond: number };
-  /** Of the comparison. */
+  /** Counts of the control run. */
   readonly elsewhere: FloodCounts & { readonly perSecond: number };
 }
 
@@ -46,9 +45,10 @@ interface Target {
 }
 
 /**
- * Measures a way to sign without a flood, with one, and with one that goes elsewhere, in turns.
- * @param way goes through the door at `port`; its samples count the CPU of all processes of the door
- * @param signatures of one turn
+ * Measures a signing method in turns: without a flood, with a flood at the gateway, and with a flood at the control
+ * target.
+ * @param method signs through the gateway, and its samples count the CPU time of all gateway processes
+ * @param signatures per turn
  */
 export async function measureFlood(way: Way, door: Target, signatures: number, turns = 4): Promise<FloodResult> {
   const sink = await startSink();
@@ -74,7 +74,7 @@ export async function measureFlood(way: Way, door: Target, signatures: number, t
   };
 }
 
-/** All turns of a way to sign during a flood to one target. */
+/** Accumulates the samples of a signing method during floods at one target. */
 class Flooded {
   readonly #way: Way;
   readonly #signatures: number;
@@ -86,7 +86,7 @@ class Flooded {
     this.#signatures = signatures;
   }
 
-  /** @returns connections that were dropped a second */
+  /** @returns dropped connections per second */
   async measure(target: Target, perSecond?: number): Promise<number> {
     const flood = startFlood(target, perSecond);
     const sample = await this.#way.measure(this.#signatures);
@@ -128,7 +128,7 @@ async function startSink(): Promise<{ port: number; stop(): void }> {
 const SIGNATURES = 4_000;
 const WARM_UP = 500;
 
-/** eth_signTransaction at the door, with and without a flood of requests that nobody let in. */
+/** Measures eth_signTransaction at the gateway, with and without a flood of unauthenticated requests. */
 export const floodBench: Bench = {
   figures: [
     'signer.flood_rate_ratio',

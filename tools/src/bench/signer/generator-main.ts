@@ -1,26 +1,26 @@
 /**
- * Sends requests to a gateway from a process of its own, so that its CPU time and its pauses are not the benchmark's. Reads one line
- * with the gateway and then one line per run from standard input, and answers each run with one line.
+ * Load generator for a gateway. It is a separate process, so that its CPU time and pauses do not affect the benchmark.
+ * Reads a GeneratorStart line and then one line per run from stdin, and prints one line per run.
  */
 import { createInterface } from 'node:readline';
 import { Connections, type Endpoint } from '../connections.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
 import { inParallel } from '../parallel.ts';
 
-/** Where to send, and what. */
+/** The target and the request template. */
 export interface GeneratorStart {
   readonly endpoint: Endpoint;
   readonly connections: number;
-  /** The body is `before`, a nonce as quantity, `after`. */
+  /** The request body is `before`, a hex nonce, and `after`. */
   readonly before: string;
   readonly after: string;
 }
 
-/** So many calls a second, `batch` to a request, whatever becomes of them; or `count` requests with all connections busy. */
+/** An open-loop run of `perSecond` calls in requests of `batch` calls, or a closed-loop run of `count` requests. */
 export type GeneratorRun = { perSecond: number; seconds: number; batch: number } | { count: number };
 export type GeneratorAnswer = OpenLoop | { wallSeconds: number };
 
-/** @param batch calls in the request: a JSON-RPC batch when there are more than one */
+/** @param batch calls per request; more than one makes a JSON-RPC batch */
 type Send = (batch: number) => Promise<void>;
 
 function sender(connections: Connections, { before, after }: GeneratorStart): Send {
@@ -38,7 +38,7 @@ async function all(send: Send, count: number, inFlight: number): Promise<Generat
   return { wallSeconds: (performance.now() - started) / 1000 };
 }
 
-/** @returns what came of the calls; those of a batch have its latency */
+/** @returns rates in calls, not requests. Calls in a batch share its latency. */
 async function atRate(
   send: Send,
   { perSecond, seconds, batch }: Exclude<GeneratorRun, { count: number }>,

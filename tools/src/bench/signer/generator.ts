@@ -5,16 +5,16 @@ import { fileURLToPath } from 'node:url';
 import type { OpenLoop } from '../open-loop.ts';
 import type { GeneratorAnswer, GeneratorRun, GeneratorStart } from './generator-main.ts';
 
-/** Sends requests from a process of its own; see generator-main.ts. */
+/** Sends requests from a separate process; see generator-main.ts. */
 export interface Generator {
-  /** At a rate of their own, whatever becomes of those before. @param batch calls to a request, which then is a JSON-RPC batch */
+  /** Sends at a fixed rate without waiting for responses. @param batch calls per JSON-RPC batch */
   open(perSecond: number, seconds: number, batch?: number): Promise<OpenLoop>;
-  /** As fast as they are answered, all connections busy. @returns seconds it took */
+  /** Sends as fast as the gateway responds, on all connections. @returns elapsed seconds */
   closed(count: number): Promise<number>;
   stop(): Promise<void>;
 }
 
-/** Connections are open once the first run begins. */
+/** Starts the generator, which opens its connections before the first run. */
 export function startGenerator(start: GeneratorStart): Generator {
   const program = fileURLToPath(new URL('./generator-main.ts', import.meta.url));
   const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit'] });

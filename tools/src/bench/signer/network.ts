@@ -15,18 +15,18 @@ import { undisturbed } from '../undisturbed.ts';
 import { type DoorWays, doorWays } from './door.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
-/** What the device takes for a signature, and how many it makes at once for us. */
+/** Signing latency of the simulated HSM. SESSIONS is its concurrency. */
 const LATENCY_MS = 5;
 const SESSIONS = 64;
 const TOKEN = { label: 'network', serial: '0001', pin: 'crypto-user:4711' };
 /** Requests offered per second. */
 const RATE = 5_100;
 const SECONDS = 5;
-/** Until the code is compiled in the end. */
+/** Long enough for V8 to finish optimizing. */
 const WARM_SECONDS = 15;
-/** An odd number: the median of a figure is then that of a round, the middle one. */
+/** Odd, so that each median is a value from an actual round. */
 const ROUNDS = 5;
-/** One signature in a hundred hangs so long; its deadline passes meanwhile. */
+/** One signature in a hundred hangs until its deadline has passed. */
 const HANG = { hang_every: 100, hang_ms: 1_000 };
 const DEADLINE_MS = 1_000;
 
@@ -51,7 +51,7 @@ const name = {
   memory: 'signer.memory_mib',
 };
 
-/** The signer with a stand-in for a network HSM: what it can have under way, and what it costs to wait. */
+/** Measures the signer's throughput and latency with a stand-in for a network HSM. */
 export const networkBench: Bench = {
   figures: Object.values(name),
   async missing() {
@@ -74,7 +74,7 @@ export const networkBench: Bench = {
   },
 };
 
-/** Whole transactions through the HSM client and its process, sent at a fixed rate. */
+/** Measures whole transactions through the HSM client and its child process, at a fixed rate. */
 async function inProcess(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
   const hsm = await startHsm(token.options, pino({ level: 'silent' }));
   try {
@@ -117,7 +117,7 @@ async function inProcess(device: NetworkHsm, token: TestToken, log: (line: strin
   }
 }
 
-/** The p99 at half load: the median of the rounds, and the worst. */
+/** Returns the median and the worst p99 of the rounds. */
 function tail(middle: string, worst: string, rounds: readonly OpenLoop[]): Figure[] {
   const values = rounds.map(({ p99 }) => p99);
   return [
@@ -129,20 +129,20 @@ function tail(middle: string, worst: string, rounds: readonly OpenLoop[]): Figur
 const text = ({ goodPerSecond, failed, p50, p99, late99 }: OpenLoop) =>
   `${Math.round(goodPerSecond)}/s, p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms (the generator's ${late99.toFixed(1)}), ${failed} failed`;
 
-/** Calls to a request, as ethers gathers what its users ask for within 10 ms. */
+/** Calls per batch. ethers batches the calls that are made within 10 ms. */
 const BATCH = 20;
-/** A round at the door, as fast as it answers. */
+/** Requests per closed-loop round at the gateway. */
 const DOOR_REQUESTS = 8_000;
 const WARM_UP = 50_000;
 const REQUESTS = 100_000;
 
-/** eth_signTransaction at the door, on the same device. */
+/** Measures eth_signTransaction at the gateway, on the same HSM. */
 async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
   log('network HSM: starting the gateway');
   const door = await doorWays(token);
   try {
     const { generator } = door;
-    await generator.closed(20_000); // its code is compiled in the end by then, too
+    await generator.closed(20_000); // lets V8 finish optimizing the gateway
     await generator.open(RATE / 2, SECONDS, BATCH);
     const rounds: { rate: number; batched: OpenLoop; half: OpenLoop; deriving: Deriving }[] = [];
     for (let round = 0; round < ROUNDS; round++) {
@@ -199,7 +199,7 @@ interface Deriving {
   perSecond: number;
 }
 
-/** Requests with an open session, while others open theirs with their passwords as fast as they are let. */
+/** Measures signing with an open session while other users open sessions as fast as the gateway allows. */
 async function derivingAt(perSecond: number, door: DoorWays): Promise<Deriving> {
   let running = true;
   let derived = 0;
@@ -207,7 +207,7 @@ async function derivingAt(perSecond: number, door: DoorWays): Promise<Deriving> 
     while (running) {
       await door.openSession().then(
         () => derived++,
-        () => new Promise((resolve) => setTimeout(resolve, 20)), // the queue is full, or it is too soon
+        () => new Promise((resolve) => setTimeout(resolve, 20)), // the queue is full, or the user is throttled
       );
     }
   };
@@ -220,6 +220,6 @@ async function derivingAt(perSecond: number, door: DoorWays): Promise<Deriving> 
 
 const residentOf = (pid: number) =>
   Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
-/** Of all the door's processes together. */
+/** Total resident memory of the gateway's processes. */
 const residentMib = (pids: readonly number[]) => pids.map(residentOf).reduce((sum, each) => sum + each, 0);
 const memory = (pids: readonly number[]) => `${pids.map((pid) => residentOf(pid).toFixed(0)).join(' + ')} MiB`;

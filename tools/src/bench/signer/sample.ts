@@ -1,7 +1,7 @@
-/** What one round of one way to sign cost. */
+/** Cost of one round of one signing method. */
 export interface Sample {
   readonly signatures: number;
-  /** Of all processes that belong to it. */
+  /** Summed over all processes of the method. */
   readonly cpuSeconds: number;
   readonly wallSeconds: number;
 }
@@ -9,7 +9,7 @@ export interface Sample {
 export const cpuMicroseconds = ({ cpuSeconds, signatures }: Sample): number => (cpuSeconds / signatures) * 1e6;
 export const rate = ({ wallSeconds, signatures }: Sample): number => signatures / wallSeconds;
 
-/** Two samples of one way as one. */
+/** Adds two samples of the same method. */
 export function together(first: Sample | undefined, second: Sample): Sample {
   if (first === undefined) return second;
   return {
@@ -19,7 +19,7 @@ export function together(first: Sample | undefined, second: Sample): Sample {
   };
 }
 
-/** Measures work that makes `signatures` signatures. @param cpu reads the CPU seconds used so far */
+/** Measures work that produces `signatures` signatures. @param cpu returns the CPU seconds used so far */
 export async function sample(signatures: number, cpu: () => number, work: () => Promise<void>): Promise<Sample> {
   const [cpuBefore, before] = [cpu(), performance.now()];
   await work();

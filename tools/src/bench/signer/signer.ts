@@ -16,9 +16,9 @@ import { type DoorWays, doorWays } from './door.ts';
 import { cpuMicroseconds, rate, type Sample, together } from './sample.ts';
 import { baselineWay, ethersWay, inProcessWays, type Way } from './ways.ts';
 
-/** Rounds in which each way has its turn; machines change their speed from minute to minute, so only rounds compare. */
+/** Each round measures every method. A host's speed drifts by the minute, so ratios are taken within a round. */
 const ROUNDS = 5;
-/** Signatures a round. The ethers way is ten times slower, and the door writes to a database. */
+/** Signatures per round. ethers is ten times slower, and the gateway writes to a database. */
 const COUNTS: Record<WayName, number> = {
   baseline: 2000,
   signOnly: 2000,
@@ -28,14 +28,16 @@ const COUNTS: Record<WayName, number> = {
   ethers: 100,
   article: 10,
 };
-/** In each round the ways change places this often: on a busy machine a second is unlike the next. */
+/** Times that the methods alternate within a round, because a busy host's speed varies by the second. */
 const TURNS = 5;
-/** Before the first round, as part of a round: connections are open then. What serves for months has been compiled to the end besides. */
+/**
+ * Warm-up as a multiple of a round, to open connections. Long-running code gets more, so that V8 fully optimizes it.
+ */
 const WARM_UP = 0.5;
 const WARM_UP_COMPILED = 4;
 /**
- * Part of a turn that each way, the baseline too, makes again before it and that does not count: the ways before it leave caches and garbage behind, which
- * whoever came next would pay for.
+ * Unmeasured fraction of a turn that each method runs first, so that it does not pay for the previous method's caches
+ * and garbage.
  */
 const SETTLE = 0.25;
 const COMPILED: ReadonlySet<WayName> = new Set(['signOnly', 'transaction', 'https', 'send']);
@@ -63,7 +65,10 @@ const RATES: readonly { name: string; way: WayName }[] = [
 const BASELINE_CPU = 'signer.baseline_cpu_us';
 const DATABASE_CPU = 'signer.https_database_cpu_us';
 
-/** The signer on SoftHSM against a C program that only signs. A ratio is the baseline's CPU time a signature by ours. */
+/**
+ * Measures the signer on SoftHSM against a C program that only signs. A ratio is the baseline's CPU time per signature
+ * divided by ours.
+ */
 export const signerBench: Bench = {
   figures: [...RATIOS.map(({ name }) => name), ...RATES.map(({ name }) => name), BASELINE_CPU, DATABASE_CPU],
   async missing() {
@@ -83,7 +88,7 @@ export const signerBench: Bench = {
   },
 };
 
-/** The token unpacked to a folder of its own: SoftHSM rewrites a token's files at each login. */
+/** Unpacks a separate copy of the token, because SoftHSM rewrites a token's files at each login. */
 async function unpackedFor(token: TestToken, way: WayName): Promise<TestToken> {
   const { softhsm } = token.options;
   const directory = join(token.directory, way);

@@ -17,16 +17,16 @@ import type { EthersStart } from './ethers-main.ts';
 import { type Sample, sample } from './sample.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
-/** One way to make signatures on the same token. */
+/** One method of signing with the same token. */
 export interface Way {
   measure(signatures: number): Promise<Sample>;
   stop(): Promise<void>;
 }
 
-/** Signatures under way at once, as behind a door that many users talk to. */
+/** Concurrent signatures, as at a gateway with many users. */
 export const IN_FLIGHT = 64;
 
-/** The C program; the token must be unpacked. */
+/** Signs with the C baseline. The token must be unpacked. */
 export function baselineWay(program: string, token: TestToken): Way {
   const { modulePath, tokenLabel, tokenSerial, pinFile } = token.options;
   const env = { ...process.env, SOFTHSM2_CONF: softHsmConfigFile(token.options.softhsm!.directory) };
@@ -45,7 +45,7 @@ export interface InProcess {
   readonly transaction: Way;
 }
 
-/** The sidecar's own HSM client with its process: digests alone, and whole transactions. */
+/** Signs bare digests or whole transactions with the sidecar's HSM client and its child process. */
 export async function inProcessWays(token: TestToken): Promise<InProcess> {
   const before = new Set(descendants(process.pid));
   const hsm: HsmClient = await startHsm(token.options, pino({ level: 'silent' }));
@@ -68,7 +68,10 @@ export async function inProcessWays(token: TestToken): Promise<InProcess> {
   };
 }
 
-/** ethers all the way, see ethers-main.ts; the token must be unpacked. @param article with a derivation and a login a request */
+/**
+ * Signs with ethers (ethers-main.ts). The token must be unpacked. @param article derive a key and log in for each
+ * request
+ */
 export function ethersWay(token: TestToken, article: boolean): Way {
   const program = fileURLToPath(new URL('./ethers-main.ts', import.meta.url));
   const env = { ...process.env, SOFTHSM2_CONF: softHsmConfigFile(token.options.softhsm!.directory) };

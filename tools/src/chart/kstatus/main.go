@@ -1,6 +1,6 @@
-// Command kstatus prints what kstatus, by which Flux and Helm wait, says of each object that it reads.
+// Command kstatus prints the status that kstatus, which Flux and Helm wait on, computes for each input object.
 //
-// Input: JSON objects, one after the other. Output: one line of JSON for each, {"status": "...", "message": "..."}.
+// Input: a stream of JSON objects. Output: one JSON line for each, {"status": "...", "message": "..."}.
 package main
 
 import (
@@ -30,7 +30,7 @@ func judge(in io.Reader, out io.Writer) error {
 	decoder := json.NewDecoder(in)
 	encoder := json.NewEncoder(out)
 	for {
-		// As its users read objects: whole numbers become int64, without which generations are not found.
+		// Decode as kstatus's callers do. Integers must become int64, or generations are not found.
 		var raw json.RawMessage
 		if err := decoder.Decode(&raw); errors.Is(err, io.EOF) {
 			return nil

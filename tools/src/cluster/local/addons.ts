@@ -14,7 +14,7 @@ type Rule = { apiGroups: string[]; resources: string[]; verbs: string[] };
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** What the cluster's own programs may do; needed before they start. */
+/** RBAC for the cluster's add-ons. It must be applied before they start. */
 export function rightsManifests(dns: ClusterDns): Manifest[] {
   const look = ['get', 'list', 'watch'];
   return [
@@ -57,7 +57,7 @@ function rights(name: string, subject: Record<string, string>, rules: Rule[]): M
   ];
 }
 
-/** The default StorageClass; volumes are folders of the cluster's own folder. */
+/** The default StorageClass. Its volumes are subfolders of the cluster's folder. */
 export function storageManifests(): Manifest[] {
   return [
     {
@@ -147,7 +147,7 @@ function corednsPod(program: string): object {
   };
 }
 
-/** The network policy agent of each node; `program` is its path on the machine. */
+/** The NetworkPolicy agent's DaemonSet. `program` is the agent's path on the host. */
 export function networkPolicyManifests(program: string): Manifest[] {
   const metadata = { name: 'kube-network-policies', namespace: 'kube-system' };
   const labels = { 'k8s-app': 'kube-network-policies' };
@@ -160,7 +160,7 @@ export function networkPolicyManifests(program: string): Manifest[] {
       {
         ...hostProgram('kube-network-policies', []),
         env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
-        // The first packet of every connection waits for it, so it must not wait itself on a busy machine.
+        // The first packet of every connection waits for the agent, so it must get CPU on a busy host.
         resources: { requests: { cpu: '200m', memory: '50Mi' } },
         securityContext: { capabilities: { drop: ['ALL'], add: ['NET_ADMIN'] } },
         volumeMounts: [PROGRAM_MOUNT],
@@ -187,7 +187,7 @@ export function networkPolicyManifests(program: string): Manifest[] {
 
 export const PROGRAM_MOUNT = { name: 'program', mountPath: '/program', readOnly: true };
 
-/** Add-ons, and servers of tests, are static programs that lie on the machine already: mounting them saves making and loading an image. */
+/** Builds a container that runs a static binary mounted from the host, which saves building and loading an image. */
 export function hostProgram(name: string, args: string[]): object {
   return { name, image: PAUSE_IMAGE, imagePullPolicy: 'Never', command: ['/program'], args };
 }

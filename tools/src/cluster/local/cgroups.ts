@@ -7,10 +7,10 @@ const ROOT = '/sys/fs/cgroup';
 export type Hierarchies =
   /** One unified hierarchy at /sys/fs/cgroup. */
   | { version: 2 }
-  /** A hierarchy a controller; `hybrid` names the unified one beside them that holds no controllers. */
+  /** One hierarchy per controller. `hybrid` is the mount of an additional unified hierarchy without controllers. */
   | { version: 1; mounts: string[]; hybrid?: string };
 
-/** Reads the cgroup layout of the machine from the text of /proc/self/mountinfo. */
+/** Parses the host's cgroup layout from the text of /proc/self/mountinfo. */
 export function parseHierarchies(mountinfo: string): Hierarchies {
   const mounts: string[] = [];
   let unified: string | undefined;
@@ -33,27 +33,27 @@ function folders(layout: Hierarchies, name: string): string[] {
   return (layout.version === 2 ? [ROOT] : layout.mounts).map((mount) => join(mount, name));
 }
 
-/** Makes the cluster's cgroup in every hierarchy; the kubelet puts all pods below it. */
+/** Creates the cluster's cgroup in every hierarchy. The kubelet puts all pods below it. */
 export async function makeCgroups(layout: Hierarchies, name: string): Promise<void> {
   if (layout.version === 2) await enableControllers();
   for (const folder of folders(layout, name)) {
     await mkdir(folder, { recursive: true });
     if (layout.version === 2) continue;
     for (const file of ['cpuset.cpus', 'cpuset.mems']) {
-      // A new cpuset of version 1 is empty, and then no process may enter it.
+      // A new v1 cpuset is empty, and no process can join an empty cpuset.
       const all = await readFile(join(folder, '..', file), 'utf8').catch(() => undefined);
       if (all !== undefined) await writeFile(join(folder, file), all);
     }
   }
 }
 
-/** A child of the unified hierarchy has the controllers that its parent hands down; most systems hand down all of them. */
+/** Delegates all controllers to child cgroups. With v2, a child has only the controllers that its parent enables. */
 async function enableControllers(): Promise<void> {
   const words = async (file: string) => (await readFile(join(ROOT, file), 'utf8')).trim().split(' ');
   const enabled = await words('cgroup.subtree_control');
   for (const controller of await words('cgroup.controllers')) {
     if (enabled.includes(controller)) continue;
-    // One that cannot be handed down may not be needed; the kubelet says which it misses.
+    // A controller that cannot be enabled may not be needed. The kubelet reports any that it lacks.
     await writeFile(join(ROOT, 'cgroup.subtree_control'), `+${controller}`).catch(() => {});
   }
 }

@@ -15,10 +15,10 @@ import { start } from './up.ts';
 export type LocalStatus =
   | { kind: 'absent' }
   | { kind: 'running'; state: ClusterState; paths: Layout; dead: string[] }
-  /** Something is left of it: a start that was interrupted, or a machine that restarted. */
+  /** Leftovers of an interrupted start or a host reboot. */
   | { kind: 'broken'; paths: Layout };
 
-/** Why a local cluster cannot run on this machine, or undefined when it can. */
+/** Returns the reason why a local cluster cannot run on this host, or undefined. */
 export function localObstacle(): string | undefined {
   if (process.platform !== 'linux') return 'a local cluster needs Linux';
   if (process.getuid?.() !== 0) return 'a local cluster needs root';
@@ -42,18 +42,18 @@ export async function localStatus(name: string): Promise<LocalStatus> {
   return { kind: 'running', state, paths, dead };
 }
 
-/** What a cluster is that does not run yet. */
+/** Options that apply when the cluster is created. */
 export interface LocalOptions {
   /** Default 1. */
   readonly nodes?: number | undefined;
-  /** Images that all of its nodes have from the start: loaded once, and shared. */
+  /** Images to preload. They are loaded once and shared by all nodes. */
   readonly images?: readonly ImageFile[] | undefined;
   readonly dns?: ClusterDns | undefined;
 }
 
 /**
- * Starts the cluster, or finds it running. What is left of a broken one is removed first.
- * Throws when one runs with another number of nodes than was asked for: it is somebody's.
+ * Starts the cluster unless it is running, removing a broken one first. Throws if it is running with a different number
+ * of nodes, because it may be in use.
  */
 export async function localUp(name: string, log: Log, options: LocalOptions = {}): Promise<Layout> {
   const { nodes, images = [], dns = KUBE_DNS } = options;
@@ -79,7 +79,7 @@ export async function localUp(name: string, log: Log, options: LocalOptions = {}
     try {
       await start(name, { nodes: nodes ?? 1, images, dns }, log);
     } catch (error) {
-      // The logs stay for whoever reads the message; the next up or down removes them.
+      // Keep the logs for debugging. The next up or down removes them.
       await stop(paths);
       throw error;
     }
@@ -87,7 +87,7 @@ export async function localUp(name: string, log: Log, options: LocalOptions = {}
   });
 }
 
-/** Ends every process of the cluster and removes all of it. Nothing happens when there is none. */
+/** Stops all processes of the cluster and deletes its data. Does nothing if the cluster does not exist. */
 export async function localDown(name: string, log: Log): Promise<void> {
   const paths = layout(name);
   await withLock(
@@ -101,20 +101,21 @@ export async function localDown(name: string, log: Log): Promise<void> {
   );
 }
 
-/** `ctr images` at each node. */
+/** Returns a `ctr images` runner for each node. */
 async function imagesOfNodes(state: ClusterState): Promise<Images[]> {
   const further = furtherNodes(layout(state.name), state.nodes - 1);
   return [undefined, ...(await Promise.all(further.map(firstProcess)))].map((first) => imagesOf(state.anchor, first));
 }
 
-/** Imports docker-archive tarballs into the containerd of each node, except those whose name it has. */
+/** Imports docker-archive tarballs into each node's containerd, skipping image names that it already has. */
 export async function localLoadImages(state: ClusterState, archives: readonly ImageFile[]): Promise<void> {
   for (const images of await imagesOfNodes(state)) await loadImages(images, archives);
 }
 
 /**
- * Makes loaded images usable by their digests, as those are that came from a registry. Returns `<name>:<tag>@<digest>` of each.
- * @throws Error when an image is not there, or another one on another node
+ * Makes loaded images addressable by digest, like images from a registry. Returns `<name>:<tag>@<digest>` for each
+ * name.
+ * @throws Error if an image is missing or differs between nodes
  */
 export async function localPinImages(state: ClusterState, names: readonly string[]): Promise<Map<string, string>> {
   const pinned = new Map<string, string>();
@@ -143,7 +144,9 @@ async function remove(paths: Layout): Promise<void> {
   await rm(paths.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
 }
 
-/** Ends the first process of the pid namespace; the kernel ends the rest and takes mounts and network with them. */
+/**
+ * Kills the pid namespace's init process. The kernel then kills the other processes and removes mounts and networks.
+ */
 async function stop(paths: Layout): Promise<void> {
   const state = await readState(paths.state);
   if (state) {

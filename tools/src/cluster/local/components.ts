@@ -14,13 +14,13 @@ export interface Programs {
   'kube-proxy': string;
 }
 
-/** What each node runs; the first one runs the control plane beside it. */
+/** Components of every node. The first node also runs the control plane. */
 export const NODE_COMPONENTS = ['containerd', 'kubelet', 'kube-proxy'] as const;
 export type NodeComponent = (typeof NODE_COMPONENTS)[number];
 
 export type Component =
   | keyof Programs
-  /** Our own two programs, run by Node. */
+  /** Scripts in this folder, run with Node.js. */
   | 'forwarder'
   | 'volume-provisioner';
 
@@ -36,12 +36,12 @@ export const COMPONENTS: readonly Component[] = [
   'volume-provisioner',
 ];
 
-/** The command line of what runs on a node. */
+/** Returns the command line of a node component. */
 export function nodeCommand(component: NodeComponent, paths: NodeLayout, programs: Programs): string[] {
   switch (component) {
     case 'containerd':
-      // Containers inherit the core limit. It is raised as far as the machine lets us, so that a container without core
-      // dumps is the product's doing.
+      // Containers inherit the core dump limit. Raise it to the hard limit, so that tests see core dumps disabled only
+      // where the product disables them.
       return [
         ...['sh', '-c', 'ulimit -S -c "$(ulimit -H -c)"; exec "$@"', 'sh'],
         ...[programs.containerd, '--config', join(paths.config, 'containerd.toml')],
@@ -61,7 +61,7 @@ export function nodeCommand(component: NodeComponent, paths: NodeLayout, program
   }
 }
 
-/** The command line of each component. */
+/** Returns the command line of a component. */
 export function command(component: Component, paths: Layout, programs: Programs): string[] {
   switch (component) {
     case 'etcd':

@@ -6,7 +6,7 @@ import { CONTAINERD_SOCKET, type Layout, NETWORK, type NodeLayout, PAUSE_IMAGE, 
 
 export interface RuntimePaths {
   runc: string;
-  /** Any CNI plugin; its folder is used. */
+  /** Path of a CNI plugin. Its folder becomes the CNI `bin_dir`. */
   ptp: string;
 }
 
@@ -15,10 +15,10 @@ export async function writeConfigs(paths: Layout): Promise<void> {
   await writeFile(paths.auditPolicy, auditPolicy({ reads: 'service-accounts' }));
 }
 
-/** Writes the configuration files of what runs on a node into the node's folder. */
+/** Writes the configuration files of a node's components into the node's folder. */
 export async function writeNodeConfigs(paths: NodeLayout, runtime: RuntimePaths, domain: string): Promise<void> {
   const files = {
-    'resolv.conf': '', // pods with dnsPolicy Default have no name server: nothing leaves the cluster
+    'resolv.conf': '', // pods with dnsPolicy Default get no name server, so no query leaves the cluster
     'containerd.toml': containerdConfig(paths, runtime),
     'kubelet.yaml': stringify(kubeletConfig(paths, domain)),
     'kube-proxy.yaml': stringify(kubeProxyConfig(paths)),
@@ -27,7 +27,7 @@ export async function writeNodeConfigs(paths: NodeLayout, runtime: RuntimePaths,
   await Promise.all(Object.entries(files).map(([name, text]) => writeFile(join(paths.config, name), text)));
 }
 
-/** Point-to-point links with addresses of the node's range; everything between pods is routed, hence filtered. */
+/** Uses point-to-point links, so that all traffic between pods is routed and therefore filtered. */
 function cniConfig(subnet: string): object {
   const ipam = { type: 'host-local', ranges: [[{ subnet }]], routes: [{ dst: '0.0.0.0/0' }] };
   return {
@@ -101,7 +101,7 @@ function kubeletConfig(paths: NodeLayout, domain: string): object {
     protectKernelDefaults: false,
     makeIPTablesUtilChains: false,
     volumePluginDir: join(paths.kubelet, 'flex'),
-    imageGCHighThresholdPercent: 100, // images are loaded by hand and could not be pulled again
+    imageGCHighThresholdPercent: 100, // images are imported from files and could not be pulled again
     imageGCLowThresholdPercent: 99,
     evictionHard: { 'memory.available': '200Mi', 'nodefs.available': '2%' },
     nodeStatusUpdateFrequency: '10s',
@@ -121,7 +121,7 @@ function kubeProxyConfig(paths: NodeLayout): object {
     oomScoreAdj: 0,
     healthzBindAddress: '127.0.0.1:10256',
     metricsBindAddress: '127.0.0.1:10249',
-    // Zero leaves the kernel's connection tracking settings, which are the machine's, as they are.
+    // Zero leaves the host's connection tracking settings unchanged.
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
   };
 }

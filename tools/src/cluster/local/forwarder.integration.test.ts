@@ -21,7 +21,7 @@ async function forwarderTo(port: number): Promise<number> {
   return listen(forwarder);
 }
 
-test('an answer that begins when the question has ended gets through whole', async () => {
+test('forwards a complete response that starts after the client has half-closed', async () => {
   const answer = Buffer.alloc(3_000_000, 'a');
   const inner = await listen(
     createServer({ allowHalfOpen: true }, (socket) => {
@@ -39,7 +39,7 @@ test('an answer that begins when the question has ended gets through whole', asy
   expect(all.length).toBe(8 + answer.length);
 });
 
-test('when nobody listens inside, the outside connection ends', async () => {
+test('closes the client connection if the target refuses it', async () => {
   const gone = createServer();
   const port = await listen(gone);
   servers.splice(servers.indexOf(gone), 1);

@@ -2,10 +2,10 @@ import { appendFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { pathToFileURL } from 'node:url';
 
-/** The descriptor under which the program below inherits its listening socket. */
+/** File descriptor of the listening socket that the forwarder inherits. */
 export const LISTENER_FD = 3;
 
-/** Joins two sockets until either ends; an error of one is the end of both. */
+/** Pipes two sockets into each other. An error or close on either destroys the other. */
 export function join(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],
@@ -19,9 +19,8 @@ export function join(one: Socket, other: Socket): void {
 }
 
 /**
- * Makes the API server reachable on 127.0.0.1 of the machine. A socket stays in the network namespace where it was
- * made: this program is started inside the cluster with a socket that listens outside, so what it accepts comes from
- * the machine and what it dials is the cluster's. Arguments: host and port to dial.
+ * Exposes the API server on the host's 127.0.0.1. A socket stays in the network namespace where it was created, so this
+ * program runs inside the cluster and inherits a socket that listens on the host. Arguments: the host and port to dial.
  */
 function main([host, port]: string[]): void {
   const server = createServer({ allowHalfOpen: true }, (outside) => {

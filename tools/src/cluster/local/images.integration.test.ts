@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-test('a node that is given the images of another shares its layers, and has databases of its own', async () => {
+test("shareImages hard-links layers and copies containerd's databases", async () => {
   const [from, to] = ['one', 'other'].map((name) => ({ containerd: join(folder, name) }) as NodeLayout);
   const layer = 'io.containerd.snapshotter.v1.overlayfs/snapshots/1/fs/bin/program';
   for (const file of [layer, ...DATABASES]) {

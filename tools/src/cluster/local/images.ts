@@ -10,8 +10,8 @@ import { CONTAINERD_SOCKET, type NodeLayout, PAUSE_IMAGE } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
 /**
- * Archive of the image that holds a pod's namespaces, made once from the machine's catatonit, which waits and reaps
- * orphans: what is needed where containers share the process namespace.
+ * Builds and caches the pause image from the host's catatonit. catatonit also reaps orphans, which pods with a shared
+ * process namespace need.
  */
 export async function pauseImage(catatonit: string): Promise<string> {
   const hash = createHash('sha256')
@@ -32,10 +32,10 @@ export async function pauseImage(catatonit: string): Promise<string> {
   return file;
 }
 
-/** Runs `ctr images` with these arguments at the containerd of one node, and returns what it writes. */
+/** Runs `ctr images` against one node's containerd and returns its output. */
 export type Images = (...args: string[]) => Promise<string>;
 
-/** `first` is the number of the first process of a further node; see namespaces.ts. */
+/** `first` is the init process of an additional node; see namespaces.ts. */
 export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
   return async (...args) => {
     const ctr = ['ctr', '--address', CONTAINERD_SOCKET, '--namespace', 'k8s.io', 'images', ...args];
@@ -44,12 +44,12 @@ export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
   };
 }
 
-/** Imports docker-archive tarballs, except those whose name is there. */
+/** Imports docker-archive tarballs, skipping image names that are already present. */
 export async function loadImages(images: Images, archives: readonly ImageFile[]): Promise<void> {
   const present = new Set((await images('list', '--quiet')).split('\n'));
   const missing = archives.filter(({ name }) => !present.has(name)).map(({ file }) => file);
   if (missing.length === 0) return;
-  // containerd reads every layer of an archive, even one that it has, and most layers here are shared.
+  // Merge first: containerd reads every layer of an archive even if it has it, and most layers here are shared.
   const merged = join(cacheDirectory(), 'images', `merged-${randomUUID()}.tar`);
   try {
     await mergeImageArchives(missing, merged);
@@ -59,15 +59,15 @@ export async function loadImages(images: Images, archives: readonly ImageFile[])
   }
 }
 
-/** Files of containerd that it changes; all others it only makes and removes. */
+/** The only files that containerd modifies in place. It just creates and deletes all others. */
 export const DATABASES = [
   'io.containerd.metadata.v1.bolt/meta.db',
   'io.containerd.snapshotter.v1.overlayfs/metadata.db',
 ];
 
 /**
- * Gives a node the images of another, in a moment and on no further disk: layers and content are the same files, which nobody ever writes to. Neither
- * containerd may run meanwhile, and none of their containers.
+ * Shares one node's images with another through hard links, which is safe because layers and content are immutable.
+ * Neither node's containerd nor its containers may be running.
  */
 export async function shareImages(from: NodeLayout, to: NodeLayout): Promise<void> {
   await run('cp', ['--archive', '--link', `${from.containerd}/.`, to.containerd]);

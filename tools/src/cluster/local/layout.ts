@@ -2,11 +2,9 @@ import { join } from 'node:path';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { ClusterDns } from '@quorum-operator/common/test/programs/cluster.ts';
 
-/**
- * Addresses inside a cluster. Each cluster has a network of its own that nothing leaves, so all clusters use the same.
- */
+/** Addresses inside a cluster. Each cluster has its own isolated network, so all clusters use the same addresses. */
 export const NETWORK = {
-  /** Address of the first node, where the API server is, too. */
+  /** Address of the first node, which also runs the API server. */
   node: '10.111.0.2',
   pods: '10.244.0.0/16',
   services: '10.96.0.0/16',
@@ -23,39 +21,39 @@ export const KUBE_DNS: ClusterDns = {
   port: 53,
 };
 export const REGION = 'local';
-/** Zone of a node: each is in one of its own. */
+/** Returns a node's zone. Each node has its own. */
 export const zone = (index: number): string => `local-${String.fromCharCode('a'.charCodeAt(0) + index)}`;
 export const PROVISIONER = 'quorum-operator.io/local-volumes';
 export const STORAGE_CLASS = 'standard';
 
 export const PAUSE_IMAGE = 'localhost/pause:1';
 
-/** Inside the cluster's mount namespace, where it is a memory file system of its own. */
+/** The path is on a private tmpfs in the cluster's mount namespace. */
 export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
 /** containerd reads `<registry>/hosts.toml` from this folder at each pull. */
 export const registryHosts = (node: NodeLayout): string => join(node.config, 'certs.d');
 
-/** Names, addresses and files of one node: its runtime and kubelet know nothing of another's. */
+/** Names, addresses and files of one node. Nodes share no runtime or kubelet state. */
 export interface NodeLayout {
   /** 0 is the first node, which runs the control plane. */
   index: number;
   node: string;
   address: string;
-  /** Range of its pods' addresses. */
+  /** CIDR of the node's pods. */
   podRange: string;
   /** Cgroup below the root of each hierarchy. */
   cgroup: string;
-  /** Logs of the components. */
+  /** Folder of the components' logs. */
   logs: string;
-  /** Pids of the components, as seen inside the cluster. */
+  /** Folder of the components' pid files. The pids are those of the cluster's pid namespace. */
   pids: string;
   pki: string;
   config: string;
   containerd: string;
   kubelet: string;
   cni: string;
-  /** Stands in for /var/log, where the kubelet keeps the pods' logs. */
+  /** Mounted over /var/log, where the kubelet keeps pod logs. */
   varLog: string;
 }
 
@@ -89,7 +87,7 @@ export function layout(name: string): Layout {
   };
 }
 
-/** The nodes after the first; they have folders of their own below the cluster's. */
+/** Returns the layouts of the nodes after the first, each in a subfolder of the cluster's folder. */
 export function furtherNodes({ name, directory }: Layout, count: number): NodeLayout[] {
   return Array.from({ length: count }, (_, at) => nodeLayout(name, at + 1, join(directory, 'nodes', `${at + 2}`)));
 }

@@ -12,7 +12,7 @@ const [unshare, catatonit, ip] = await Promise.all(['unshare', 'catatonit', 'ip'
 const possible = process.getuid?.() === 0 && unshare && catatonit && ip;
 
 test.skipIf(!possible)(
-  'nodes (root, catatonit): each has a network of its own, reaches each other and its pods, and ends with the first',
+  "nodes (root, catatonit) have separate networks, route to each other's pods, and stop with the anchor",
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'nodes-'));
     const paths = layout('nodes-test');
@@ -44,7 +44,7 @@ test.skipIf(!possible)(
           expect(await at(from, 'ip', 'route', 'get', other.node.address)).toContain(`src ${node.address}`);
         }
       }
-      // a packet gets there and back: only who is there refuses a connection, and a node does not forward for others
+      // "Connection refused" proves a round trip, because only the target node can send the reset.
       const refused = `exec 3<>/dev/tcp/${further[1]!.address}/9 2>&1`;
       await expect(at(1, 'bash', '-c', refused)).rejects.toThrow(/Connection refused/);
       await end(anchor);

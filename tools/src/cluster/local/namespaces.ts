@@ -13,13 +13,13 @@ import {
 import type { Hierarchies } from './cgroups.ts';
 import { type Layout, NETWORK, type NodeLayout } from './layout.ts';
 
-/** Long-lived programs get no more of the starter's environment than this: it may hold secrets. */
+/** The entire environment of long-lived programs. The caller's environment may hold secrets. */
 export const ENVIRONMENT = { PATH: searchPath(), HOME: '/root' };
 
 /**
- * Starts the first process of new mount, pid, network, host name and IPC namespaces. It reaps orphans and does nothing
- * else; everything of the cluster lives in its namespaces and ends with it. `onMaker` is called before that, with the
- * process that makes the namespaces: ending it ends the first one, too.
+ * Starts the anchor: the init process of new mount, pid, network, UTS and IPC namespaces. It only reaps orphans. The
+ * whole cluster runs in its namespaces and stops with it. `onMaker` is called first with the `unshare` process, whose
+ * death also kills the anchor.
  */
 export async function startAnchor(
   programs: { unshare: string; catatonit: string },
@@ -29,7 +29,7 @@ export async function startAnchor(
   const log = openSync(logFile, 'a');
   const namespaces = ['--mount', '--pid', '--net', '--uts', '--ipc', '--mount-proc', '--propagation', 'slave'];
   const child = spawn(programs.unshare, [...namespaces, '--fork', '--kill-child', '--', programs.catatonit, '-P'], {
-    detached: true, // a session of its own: it outlives the command that started it
+    detached: true, // a new session, so that it outlives this command
     stdio: ['ignore', log, log],
     env: ENVIRONMENT,
   });
@@ -53,8 +53,8 @@ export async function startAnchor(
 }
 
 /**
- * The beginning of a command line that runs the rest inside a cluster: on its first node, or on the further one whose first
- * process has the number `first` in the cluster's pid namespace.
+ * Returns a command prefix that enters a cluster's first node or, with `first`, the additional node whose init process
+ * has that pid in the cluster's pid namespace.
  */
 export function inside(anchor: ProcessIdentity, first?: number): string[] {
   const enter = ['nsenter', '--target', `${anchor.pid}`, '--mount', '--pid', '--net', '--uts', '--ipc', '--'];
@@ -69,14 +69,14 @@ async function runInside(place: string[], args: string[], input?: string): Promi
 
 const firstFile = (node: NodeLayout) => join(node.pids, 'first');
 
-/** Number of the first process of a further node, in the cluster's pid namespace. */
+/** Reads the pid of an additional node's init process, in the cluster's pid namespace. */
 export async function firstProcess(node: NodeLayout): Promise<number> {
   return Number((await readFile(firstFile(node), 'utf8')).trim());
 }
 
 /**
- * Starts the first process of a further node: mount, network, host name and IPC namespaces of its own, in the pid namespace
- * of the cluster, with which it ends. Returns its number there. Nothing that is mounted on a node is seen on another.
+ * Starts the init process of an additional node and returns its pid. The node has its own mount, network, UTS and IPC
+ * namespaces, so other nodes do not see its mounts. It shares the cluster's pid namespace and stops with it.
  */
 export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLayout): Promise<number> {
   const namespaces = ['unshare', '--mount', '--net', '--uts', '--ipc', '--propagation', 'private'];
@@ -95,18 +95,18 @@ export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLay
 }
 
 /**
- * Three kernel settings that the kubelet insists on are the machine's, not a namespace's. It is shown files with the
- * values it wants; the machine keeps its own.
+ * The kubelet requires these kernel settings, which are not namespaced. Files with the required values are bind-mounted
+ * over them, so the host keeps its own.
  */
 const SHOWN_SETTINGS = { 'vm/overcommit_memory': '1', 'kernel/panic': '10', 'kernel/panic_on_oops': '1' };
 
-/** Mounts that only the cluster sees. */
+/** Creates the cluster's private mounts. */
 export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgroups: Hierarchies): Promise<void> {
   const mount = (...args: string[]) => runInside(inside(anchor), ['mount', ...args]);
   await prepareNodeMounts(anchor, paths);
   await mount('-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', paths.etcd);
   if (cgroups.version === 1 && cgroups.hybrid) {
-    // Otherwise runc also makes cgroups in the unified hierarchy, outside of ours.
+    // Otherwise runc also creates cgroups in the unified hierarchy, outside the cluster's cgroup.
     await runInside(inside(anchor), ['umount', cgroups.hybrid]);
   }
   for (const [setting, value] of Object.entries(SHOWN_SETTINGS)) {
@@ -117,12 +117,12 @@ export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgro
   }
 }
 
-/** Mounts that only one node sees. */
+/** Creates a node's private mounts. */
 export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayout, first?: number): Promise<void> {
   const place = inside(anchor, first);
   const mount = (...args: string[]) => runInside(place, ['mount', ...args]);
   await runInside(place, ['hostname', node.node]);
-  await mount('--make-rshared', '/'); // container runtimes pass mounts on to pods
+  await mount('--make-rshared', '/'); // container runtimes propagate mounts to pods
   for (const path of ['/run/netns', '/run/containerd']) {
     await mount('-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', path);
   }
@@ -133,11 +133,11 @@ export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayou
   await mount('--make-rshared', '/var/lib/kubelet');
 }
 
-/** Interfaces and routes of a node. The network has no way out: what is not in the cluster is unreachable. */
+/** Creates a node's interfaces and routes. Addresses outside the cluster are unreachable. */
 export async function prepareNetwork(anchor: ProcessIdentity, address: string, first?: number): Promise<void> {
   const commands = [
     'link set lo up',
-    // The node's address sits on one end of a pair, since a kernel may lack dummy devices.
+    // The node's address is on one end of a veth pair, because a kernel may lack dummy devices.
     'link add node0 type veth peer name node0p',
     'link set node0p up',
     `addr add ${address}/24 dev node0`,
@@ -155,8 +155,8 @@ interface PlacedNode {
 }
 
 /**
- * A cable between two nodes, and the way to the other's pods on it. Each pair has its own, since a kernel may lack bridges, and
- * so that no third node forwards, and judges, what is not for it.
+ * Connects two nodes with a veth pair and routes to each other's pods. Each pair of nodes has its own link, because a
+ * kernel may lack bridges and a third node must not forward or filter their traffic.
  */
 export async function linkNodes(anchor: ProcessIdentity, one: PlacedNode, other: Required<PlacedNode>): Promise<void> {
   const cable = `link add ${interfaceTo(other.node)} type veth peer name ${interfaceTo(one.node)} netns ${other.first}`;
@@ -178,9 +178,9 @@ function wayTo(from: NodeLayout, to: NodeLayout): string[] {
 }
 
 /**
- * Sends the first packet of each connection from or to a pod to the network policy agent. The agent can make such
- * rules itself only where the kernel has the nftables queue expression; the older target is everywhere. Packets wait
- * for a verdict, so nothing passes while the agent is not there. The node's own (root's: probes, API server) do pass.
+ * Queues the first packet of each pod connection for the NetworkPolicy agent. The agent can install such rules itself
+ * only if the kernel has the nftables queue expression, whereas NFQUEUE is always available. Packets wait for a
+ * verdict, so none pass while the agent is down. Traffic from the node's root user (probes, API server) is exempt.
  */
 export async function divertPolicyTraffic(anchor: ProcessIdentity, first?: number): Promise<void> {
   const queue = `-j NFQUEUE --queue-num ${POLICY_QUEUE}`;

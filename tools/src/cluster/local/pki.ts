@@ -9,7 +9,7 @@ import {
 import { kubeconfig } from '@quorum-operator/common/test/api-server/kubeconfig.ts';
 import { type Layout, NETWORK, type NodeLayout } from './layout.ts';
 
-/** Components that speak to the API server, and who they are there. */
+/** Components that call the API server, and their identities. */
 const CLIENTS = {
   'kube-controller-manager': { commonName: 'system:kube-controller-manager' },
   'kube-scheduler': { commonName: 'system:kube-scheduler' },
@@ -26,9 +26,8 @@ export interface ClusterCredentials {
 }
 
 /**
- * Makes the cluster's authority and all certificates and kubeconfigs, anew at each start: nothing of a cluster outlives
- * it. `kubeconfig` files in the pki folder are for components inside; the administrator's for the machine is written by
- * the caller, who knows its port.
+ * Creates the cluster's CA, certificates and component kubeconfigs, afresh at each start. The caller writes the
+ * administrator's kubeconfig for the host, because only it has the forwarded port.
  */
 export async function writeCredentials(paths: Layout, further: readonly NodeLayout[]): Promise<ClusterCredentials> {
   const authority = createAuthority(`quorum-operator ${paths.name}`);
@@ -47,7 +46,7 @@ export async function writeCredentials(paths: Layout, further: readonly NodeLayo
     subject: { commonName: 'admin', organizations: ['system:masters'] },
     usage: 'client',
   });
-  const serviceAccounts = generateKeyPairSync('rsa', { modulusLength: 2048 }); // RS256 is what every JWT library reads
+  const serviceAccounts = generateKeyPairSync('rsa', { modulusLength: 2048 }); // every JWT library supports RS256
   const { write, pair } = writer(paths);
   await Promise.all([
     pair('ca', authority),

@@ -4,13 +4,13 @@ import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { type LocalOptions, localDown, localLoadImages, localStatus, localUp } from './cluster.ts';
 import { layout } from './layout.ts';
 
-/** The local cluster of this name, started if it does not run. */
+/** Opens the named local cluster, starting it if needed. */
 export async function openLocal(name: string, log: Log, options: LocalOptions): Promise<Cluster> {
   await localUp(name, log, options);
   return presentLocal(name, log);
 }
 
-/** The local cluster of this name as it is, running or not. */
+/** Returns a handle for the named local cluster without starting it. */
 export function presentLocal(name: string, log: Log): Cluster {
   const { kubeconfig, auditLog } = layout(name);
   return {

@@ -3,18 +3,18 @@ import { join } from 'node:path';
 import type { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
 import { type Claim, isWanted, persistentVolume, type StorageClass, volumeName } from './volumes.ts';
 
-/** Where volumes are. */
+/** Location of a cluster's volumes. */
 export interface VolumePlace {
-  /** Folder of the folders that are volumes. */
+  /** Parent folder of all volumes. */
   readonly volumes: string;
-  /** Node of a volume that is made before a pod waits for it. */
+  /** Default node, for a volume whose claim has no selected node. */
   readonly node: string;
 }
 
 /**
- * Makes the volume of a claim, if it is to have one of ours now.
- * @param fill puts into its folder what is in it from the start
- * @returns what was made, in words
+ * Creates the volume for a claim, if the claim is ready to be provisioned by this provisioner.
+ * @param fill writes the volume's initial content
+ * @returns a description of the created volume, for the log
  */
 export async function provision(
   rest: Rest,
@@ -29,11 +29,11 @@ export async function provision(
   if (!isWanted(claim, storageClass)) return undefined;
   const folder = join(volumes, volumeName(claim));
   await mkdir(folder, { recursive: true });
-  await chmod(folder, 0o777); // pods without an fsGroup write as any user
+  await chmod(folder, 0o777); // pods without an fsGroup may run as any user
   await fill?.(folder);
   const body = persistentVolume(claim, storageClass, volumes, node);
   const created = await rest.request('POST', '/api/v1/persistentvolumes', { body });
-  if (created.status === 409) return undefined; // made before, its claim is about to be bound
+  if (created.status === 409) return undefined; // already created; the claim is about to be bound
   const what = `${claim.metadata.namespace}/${claim.metadata.name} ${volumeName(claim)}`;
   if (created.status >= 300)
     throw new Error(`cannot create a volume for ${what}: ${created.status} ${created.text.slice(0, 300)}`);

@@ -13,7 +13,7 @@ export class Runner<Component extends string> {
   readonly #command: (component: Component) => string[];
   readonly #place: string[];
 
-  /** `first` is the number of the first process of a further node; see namespaces.ts. */
+  /** `first` is the init process of an additional node; see namespaces.ts. */
   constructor(
     paths: NodeLayout,
     anchor: ProcessIdentity,
@@ -26,7 +26,7 @@ export class Runner<Component extends string> {
     this.#place = inside(anchor, first);
   }
 
-  /** Starts a component in a session of its own, its number there written to a file. */
+  /** Starts a component in a new session and writes its pid file. */
   async spawn(component: Component, listener?: number): Promise<void> {
     const log = openSync(join(this.#paths.logs, `${component}.log`), 'a');
     const [program, ...rest] = [
@@ -47,17 +47,17 @@ export class Runner<Component extends string> {
     if (code !== 0) throw new Error(`${component} could not be started: ${await this.#lastWords(component)}`);
   }
 
-  /** Ends a component, and waits until it is gone. */
+  /** Stops a component and waits for it to exit. */
   async stop(component: Component): Promise<void> {
     const file = join(this.#paths.pids, component);
     const [command, ...rest] = [...this.#place, 'sh', '-c', 'kill "$(cat "$0")"', file];
     await run(command!, rest, { env: ENVIRONMENT });
     const gone = async () => !(await componentAlive(this.#paths, this.#anchor, component));
     await until(gone, { timeoutMs: 20_000, what: `${component} to exit` });
-    await rm(file); // whoever is spawned next is not taken for the one that ended
+    await rm(file); // a stale pid file would make the next instance look dead
   }
 
-  /** Waits until something of a component is ready; its death ends the waiting at once. */
+  /** Waits until `ready` returns true. Fails at once if the component exits. */
   async wait(component: Component, timeoutMs: number, ready: () => Promise<boolean>): Promise<void> {
     let dead = false;
     try {
@@ -74,7 +74,7 @@ export class Runner<Component extends string> {
     if (dead) throw new Error(`${component} exited:\n${await this.#lastWords(component)}`);
   }
 
-  /** Runs ctr at the node's runtime. @throws CommandError, also while the runtime is not there yet */
+  /** Runs ctr against the node's containerd. @throws CommandError, also while containerd is starting */
   async ctr(program: string, ...args: string[]): Promise<boolean> {
     const [command, ...rest] = [...this.#place, program, '--address', CONTAINERD_SOCKET, ...args];
     return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 30_000 })).code === 0;
@@ -87,11 +87,11 @@ export class Runner<Component extends string> {
   }
 }
 
-/** Whether a component that was started still runs; its pid is one of the cluster's own pid namespace. */
+/** Whether a started component is still running. Its pid belongs to the cluster's pid namespace. */
 export async function componentAlive(paths: NodeLayout, anchor: ProcessIdentity, component: string): Promise<boolean> {
   if (!isAlive(anchor)) return false;
   const pid = await readFile(join(paths.pids, component), 'utf8').catch(() => '');
-  if (!pid.trim()) return true; // being started this moment
+  if (!pid.trim()) return true; // still starting
   const stat = await readFile(`/proc/${anchor.pid}/root/proc/${pid.trim()}/stat`, 'utf8').catch(() => '');
   return stat !== '';
 }

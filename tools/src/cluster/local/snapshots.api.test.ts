@@ -13,9 +13,9 @@ import { PROVISIONED_BY } from './volumes.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io/v1';
 
-// Only a scenario of the nightly run uses it, and the real CRDs are fetched for it.
+// Runs only nightly: only a nightly scenario uses the driver, and it downloads the real CRDs.
 test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
-  'a snapshot is a copy, a volume of it begins as one, and it goes with its VolumeSnapshot (QUORUM_NIGHTLY=1)',
+  'snapshots a volume, restores it, and deletes the copy with its VolumeSnapshot (QUORUM_NIGHTLY=1)',
   async () => {
     const { kubeconfig } = apiServer();
     const rest = restOf(await readFile(kubeconfig, 'utf8'));

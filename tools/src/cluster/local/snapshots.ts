@@ -30,9 +30,9 @@ interface SourceVolume {
 }
 
 /**
- * A stand-in for a CSI driver that takes snapshots, and for the controllers beside one (external-snapshotter, external-provisioner), with their real CRDs. A snapshot
- * of a volume of a local cluster is a copy of its folder, as a kill would leave it. It works in the process that opened it, while that wants it: a cluster
- * where nobody does has nothing of it.
+ * Stand-in for a CSI snapshot driver and its controllers (external-snapshotter, external-provisioner), with their real
+ * CRDs. A snapshot is a crash-consistent copy of the volume's folder. The driver runs in the calling process, and only
+ * while it is open.
  */
 export class SnapshotDriver {
   readonly #cluster: Pick<Cluster, 'kubectl'>;
@@ -49,7 +49,7 @@ export class SnapshotDriver {
     this.#log = log;
   }
 
-  /** @param place of a local cluster: its layout */
+  /** @param place for a local cluster, its layout */
   static async open(
     cluster: Pick<Cluster, 'kubectl' | 'kubeconfig'>,
     place: VolumePlace,
@@ -70,7 +70,7 @@ export class SnapshotDriver {
     return driver;
   }
 
-  /** Takes all snapshots away, and their kinds. Volumes that were made of them stay. */
+  /** Deletes all snapshots and their CRDs. Restored volumes remain. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#loop;
@@ -80,12 +80,12 @@ export class SnapshotDriver {
     await rm(this.#folder(), { recursive: true, force: true });
   }
 
-  /** Folder of a snapshot, or of all. */
+  /** Returns the folder of one snapshot, or their parent folder. */
   #folder(uid = ''): string {
     return join(dirname(this.#place.volumes), 'snapshots', uid);
   }
 
-  /** Looks at everything each time, so that whatever failed is tried again. */
+  /** Reconciles everything in each round, so that failures are retried. */
   async #run(): Promise<void> {
     let told = '';
     while (!this.#closed.signal.aborted) {
@@ -100,7 +100,7 @@ export class SnapshotDriver {
   }
 
   async #round(): Promise<void> {
-    // In this order no content is taken for that of a snapshot which is gone.
+    // List contents first. Otherwise the content of a newly created snapshot could look orphaned.
     const contents = await this.#list<Content>(`${API}/volumesnapshotcontents`);
     const snapshots = await this.#list<Snapshot>(`${API}/volumesnapshots`);
     for (const content of contents) await this.#reclaim(content, snapshots);
@@ -127,7 +127,7 @@ export class SnapshotDriver {
     const { deletionPolicy } = await this.#get<{ deletionPolicy: string }>(`${API}/volumesnapshotclasses/${CLASS}`);
 
     const began = performance.now();
-    await rm(this.#folder(uid), { recursive: true, force: true }); // of an attempt that came to no end
+    await rm(this.#folder(uid), { recursive: true, force: true }); // left by an interrupted attempt
     const creationTime = new Date().toISOString();
     await copyStill(join(this.#place.volumes, volume.metadata.name), this.#folder(uid));
     const content = `snapcontent-${uid}`;
@@ -154,7 +154,7 @@ export class SnapshotDriver {
     this.#log(`snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - began)} ms`);
   }
 
-  /** A claim that asks for a volume of a snapshot gets one that begins as a copy of it. */
+  /** Provisions a claim whose data source is a snapshot, with a copy of that snapshot. */
   async #restore(claim: Claim, snapshots: readonly Snapshot[]): Promise<void> {
     const { dataSource, volumeName: bound } = claim.spec;
     if (bound || dataSource?.kind !== 'VolumeSnapshot') return;
@@ -164,7 +164,7 @@ export class SnapshotDriver {
         status?.readyToUse && metadata.namespace === namespace && metadata.name === dataSource.name,
     );
     if (!from) return;
-    // A pod may write to it already, before its claim says that it is bound.
+    // Never copy twice: a pod may write to the volume before the claim shows as bound.
     const made = await this.#rest.request('GET', `/api/v1/persistentvolumes/${volumeName(claim)}`);
     if (made.status !== 404) return;
     const copy = `${this.#folder(from.metadata.uid)}/.`;
@@ -174,7 +174,7 @@ export class SnapshotDriver {
     if (what) this.#log(`snapshots: restored ${what} from ${dataSource.name}`);
   }
 
-  /** What is left of a snapshot that is gone, where its policy lets it go. */
+  /** Deletes the content and folder of a deleted snapshot, if its deletionPolicy is Delete. */
   async #reclaim({ metadata, spec }: Content, snapshots: readonly Snapshot[]): Promise<void> {
     const { driver, deletionPolicy, volumeSnapshotRef } = spec;
     if (driver !== PROVISIONER || deletionPolicy !== 'Delete') return;
@@ -190,7 +190,7 @@ export class SnapshotDriver {
   async #patchStatus(path: string, status: object): Promise<void> {
     const options = { body: { status }, contentType: 'application/merge-patch+json' };
     const reply = await this.#rest.request('PATCH', `${path}/status`, options);
-    // a snapshot may be deleted while it is taken
+    // A snapshot may be deleted while it is being taken.
     if (reply.status >= 300 && reply.status !== 404) throw new Error(`${path}: ${reply.status} ${reply.text}`);
   }
 

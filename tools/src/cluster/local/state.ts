@@ -3,20 +3,20 @@ import { dirname, join } from 'node:path';
 import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
 import { isAlive, type ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
 
-/** What is needed to find a running cluster again and to end it. */
+/** Persisted state for finding and stopping a running cluster. */
 export interface ClusterState {
   name: string;
   directory: string;
-  /** First process of the cluster's pid namespace: when it ends, the kernel ends all others. */
+  /** Init process of the cluster's pid namespace. When it exits, the kernel kills all others. */
   anchor: ProcessIdentity;
-  /** The process that made the namespaces and waits for the anchor. */
+  /** The `unshare` process, which created the namespaces and is the anchor's parent. */
   maker: ProcessIdentity;
   cgroup: string;
-  /** How many it has, or is being given. */
+  /** Number of nodes, including those that are still starting. */
   nodes: number;
-  /** On 127.0.0.1 of the machine; 0 until the forwarder runs. */
+  /** The API server's port on the host's 127.0.0.1. It is 0 until the forwarder runs. */
   port: number;
-  /** Set when everything was ready once. */
+  /** Whether startup completed. */
   ready: boolean;
 }
 
@@ -34,13 +34,12 @@ export async function writeState(file: string, state: ClusterState): Promise<voi
   await rename(`${file}.partial`, file);
 }
 
-/** Folder that knows all clusters of the machine, whatever cache they live in; gone after a restart, as they are. */
+/** Host-wide registry of clusters, across cache directories. Like the clusters, it does not survive a reboot. */
 const REGISTRY = '/run/quorum-operator';
 
 /**
- * Programs have folders built in that exist once a machine. Each cluster mounts its own over them, which needs them to
- * exist. Those that did not exist before are removed with the last cluster: removing one earlier would unmount what
- * another cluster has there.
+ * Paths that are hard-coded in Kubernetes components. Each cluster mounts its own folder over them, so they must exist.
+ * Those created here are removed only with the last cluster, because removing one would unmount it in the others.
  */
 const MOUNT_POINTS = ['/var/lib/kubelet', '/var/lib/cni', '/run/containerd', '/run/netns'];
 
@@ -49,7 +48,7 @@ interface Registration {
   anchor?: ProcessIdentity;
 }
 
-/** Claims the name for a folder and makes the mount points. Throws when another folder's cluster has the name. */
+/** Reserves a cluster name and creates the mount points. Throws if a cluster in another folder has the name. */
 export async function register(name: string, directory: string, anchor?: ProcessIdentity): Promise<void> {
   await locked(async () => {
     const file = join(REGISTRY, `${name}.json`);
@@ -66,7 +65,7 @@ export async function register(name: string, directory: string, anchor?: Process
   });
 }
 
-/** Gives the name back; the last one also removes what the first one made. */
+/** Releases a cluster name. The last cluster also removes the mount points that `register` created. */
 export async function unregister(name: string): Promise<void> {
   const empty = await locked(async () => {
     await rm(join(REGISTRY, `${name}.json`), { force: true });
@@ -76,11 +75,11 @@ export async function unregister(name: string): Promise<void> {
       if (registration?.anchor && !isAlive(registration.anchor)) await rm(join(REGISTRY, entry), { force: true });
       else return false;
     }
-    for (const path of await madeMountPoints()) await rmdir(path).catch(() => {}); // not empty: somebody else uses it
+    for (const path of await madeMountPoints()) await rmdir(path).catch(() => {}); // not empty: another program uses it
     await rm(join(REGISTRY, 'made'), { force: true });
     return true;
   });
-  if (empty) await rmdir(REGISTRY).catch(() => {}); // not empty: somebody has just come
+  if (empty) await rmdir(REGISTRY).catch(() => {}); // not empty: another cluster has just registered
 }
 
 async function locked<T>(body: () => Promise<T>): Promise<T> {

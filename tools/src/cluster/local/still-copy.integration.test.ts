@@ -20,7 +20,7 @@ import { copyStill } from './still-copy.ts';
 const test = always.skipIf(process.platform !== 'linux');
 
 const FILES = 500;
-/** Writes one number after the other, each into all files in their order. */
+/** Script that writes an increasing counter to all files, in order. */
 const WRITER = `
   const { openSync, writeSync } = require('node:fs');
   const files = Array.from({ length: ${FILES} }, (_, at) => openSync(process.argv[1] + '/' + at, 'w'));
@@ -42,14 +42,14 @@ async function writeInto(name: string) {
   return { root, folder, copy, state };
 }
 
-/** Has this script run in the place of cp. */
+/** Installs a script as `cp`, and returns a PATH that finds it first. */
 function replaceCp(root: string, script: string): string {
   writeFileSync(join(root, 'cp'), `#!/bin/sh\n${script}\n`);
   chmodSync(join(root, 'cp'), 0o755);
   return `${root}:${process.env.PATH}`;
 }
 
-test('a copy is of one moment, and who writes goes on', async () => {
+test('the copy is a point-in-time image, and the writer resumes afterwards', async () => {
   const { folder, copy, state } = await writeInto('data');
   const last = () => readFileSync(join(folder, '0'), 'utf8');
   await until(() => last() !== '', { timeoutMs: 10_000, what: 'a number' });
@@ -65,7 +65,7 @@ test('a copy is of one moment, and who writes goes on', async () => {
   await until(() => last() !== then, { timeoutMs: 10_000, what: 'the next number' });
 });
 
-test('who writes goes on when the one that copies is killed, or the one that asked for it', async () => {
+test('the writer resumes if the copying shell or its caller is killed', async () => {
   const { root, folder, copy, state } = await writeInto('data');
   const path = process.env.PATH;
   process.env.PATH = replaceCp(root, 'kill -9 $PPID');

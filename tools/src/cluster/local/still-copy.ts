@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
 /**
- * Arguments: a folder, where its copy goes, and the processes that stand still meanwhile. Whatever ends this shell or the copy, they go on.
+ * Arguments: source folder, target folder, and the pids to pause. They are resumed however the shell or the copy exits.
  */
 const SCRIPT = `
 from=$1 to=$2 tries=0
@@ -22,8 +22,8 @@ mkdir -p "$to" && cp -a "$from/." "$to"
 `;
 
 /**
- * Copies a folder as it is at one moment: processes that have files open in it stand still meanwhile. They go on also when this process is killed, since another
- * one in a session of its own wakes them, and when that one is.
+ * Takes a point-in-time copy of a folder by pausing the processes that have files open in it. They resume even if this
+ * process or the copying shell is killed, because each wakes them independently.
  */
 export async function copyStill(from: string, to: string): Promise<void> {
   const holders = await holdersOf(from);
@@ -37,17 +37,17 @@ export async function copyStill(from: string, to: string): Promise<void> {
 function wake(pid: number): void {
   try {
     process.kill(pid, 'SIGCONT');
-  } catch {} // ended meanwhile
+  } catch {} // already exited
 }
 
-/** Processes with files open in a folder: known by device and inode, since a container has other paths. */
+/** Finds processes with open files in a folder. Matches by device and inode, because containers see other paths. */
 async function holdersOf(folder: string): Promise<number[]> {
   const inside = (await readdir(folder, { recursive: true })).map((name) => join(folder, name));
   const files = new Set((await Promise.all(inside.map(fileId))).filter((id) => id !== undefined));
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
   const holds = await Promise.all(
     pids.map(async (pid) => {
-      const open = await readdir(`/proc/${pid}/fd`).catch(() => []); // ended meanwhile
+      const open = await readdir(`/proc/${pid}/fd`).catch(() => []); // already exited
       const ids = await Promise.all(open.map((name) => fileId(`/proc/${pid}/fd/${name}`)));
       return ids.some((id) => id !== undefined && files.has(id));
     }),
@@ -55,7 +55,7 @@ async function holdersOf(folder: string): Promise<number[]> {
   return pids.filter((pid, index) => holds[index] && pid !== process.pid);
 }
 
-/** Undefined for what is no file, or is gone. */
+/** Returns a file's device and inode, or undefined if the path is missing or not a regular file. */
 async function fileId(path: string): Promise<string | undefined> {
   const found = await stat(path, { bigint: true }).catch(() => undefined);
   return found?.isFile() ? `${found.dev} ${found.ino}` : undefined;

@@ -26,7 +26,7 @@ import { type ClusterCredentials, writeCredentials } from './pki.ts';
 import { Runner } from './runner.ts';
 import { type ClusterState, register, writeState } from './state.ts';
 
-/** Finds or makes every program that a local cluster needs. The first time this takes minutes. */
+/** Finds or builds every program that a local cluster needs. The first run takes minutes. */
 export async function clusterPrograms(log: Log) {
   const system = ensureSystemPrograms(
     [
@@ -68,8 +68,7 @@ export async function clusterPrograms(log: Log) {
 type Programs = Awaited<ReturnType<typeof clusterPrograms>>;
 
 /**
- * Starts a cluster of which nothing is left from before, with so many nodes that all have the images. Throws with the component's last words when
- * one fails.
+ * Starts a new cluster and loads the images on all nodes. If a component fails, the error includes the tail of its log.
  */
 export async function start(
   name: string,
@@ -97,7 +96,7 @@ export async function start(
   ]);
   let state: ClusterState | undefined;
   const anchor = await startAnchor(programs, join(paths.logs, 'anchor.log'), async (maker) => {
-    // From here on something runs, so what ends it is written down before anything can fail.
+    // A process is now running. Record it before anything can fail, so that it can be stopped.
     const { directory, cgroup } = paths;
     state = { name, directory, cgroup, anchor: maker, maker, nodes, port: 0, ready: false };
     await writeState(paths.state, state);
@@ -135,7 +134,7 @@ function nodeFolders(node: NodeLayout): string[] {
   ];
 }
 
-/** Mounts and network of the nodes after the first; `firsts` are their first processes. */
+/** Sets up mounts and networking of the additional nodes. `firsts` are the pids of their init processes. */
 async function prepareFurther(
   anchor: ProcessIdentity,
   paths: Layout,
@@ -197,11 +196,11 @@ class Starter {
     return [this.#first, ...this.#further];
   }
 
-  /** Opens a port of the machine for the API server and returns its number. */
+  /** Forwards a host port to the API server and returns the port. */
   async forward(): Promise<number> {
     const server = createServer();
     const port = await listen(server);
-    // Node offers no public way to the descriptor of a listening socket that a child shall inherit.
+    // Node.js has no public API for a listening socket's descriptor, which the child must inherit.
     const { fd } = (server as unknown as { _handle: { fd: number } })._handle;
     await this.#first.spawn('forwarder', fd);
     await new Promise((resolve) => server.close(resolve));

@@ -11,7 +11,7 @@ import { PROVISIONER } from './layout.ts';
 
 const SCRIPT = fileURLToPath(new URL('./volume-provisioner.ts', import.meta.url));
 
-test('a claim of before is served although others wrote since, and one that failed is tried again', async () => {
+test('provisions a claim that predates its start, and retries after a failure', async () => {
   const { kubeconfig } = apiServer();
   const rest = restOf(await readFile(kubeconfig, 'utf8'));
   const directory = await mkdtemp(join(tmpdir(), 'quorum-operator-volumes-'));
@@ -42,7 +42,7 @@ test('a claim of before is served although others wrote since, and one that fail
         ...more,
       },
     });
-  // an empty volume is no copy of anything
+  // A claim with a data source must not get an empty volume.
   await claim('a-copy', { dataSource: { kind: 'PersistentVolumeClaim', name: 'before' } });
   await claim('before');
   const since = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'since' } };

@@ -4,8 +4,8 @@ import { provision } from './provision.ts';
 import { type Claim, reclaimable, type Volume } from './volumes.ts';
 
 /**
- * Makes a volume for each claim of our storage classes, and removes it when its claim is gone and its reclaim policy
- * says so. Arguments: kubeconfig, folder of the volumes, name of the node.
+ * Creates a volume for each claim of the local storage classes, and deletes it with the claim if the reclaim policy is
+ * Delete. Arguments: kubeconfig, volumes folder, node name.
  */
 class Provisioner {
   readonly #rest: Rest;
@@ -24,9 +24,9 @@ class Provisioner {
   }
 
   /**
-   * Everything that there is, then what changes, from the version of that list on. Without a version the API server first waits until its cache has
-   * seen the last write of all, which with an older etcd it never hears of: it ends the watch after three seconds. Whatever fails is tried again by
-   * beginning anew: the API server may be too busy to answer, and no further event would come.
+   * Lists, then watches from the list's resourceVersion. Without a version, the API server waits for its cache to reach
+   * the latest global revision, which an older etcd never reports, and ends the watch after three seconds. Any failure
+   * restarts the list, because no further event would trigger a retry.
    */
   async #follow<T>(path: string, handle: (object: T) => Promise<void>): Promise<never> {
     for (;;) {
@@ -55,7 +55,7 @@ class Provisioner {
   }
 
   async #provision(claim: Claim): Promise<void> {
-    // An empty volume is none that was asked for: see snapshots.ts.
+    // A claim with a data source must not get an empty volume. snapshots.ts provisions it.
     if (claim.spec.dataSource) return;
     const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
     if (made) say(`created ${made}`);

@@ -27,26 +27,26 @@ function claim(more: { metadata?: object; spec?: object } = {}): Claim {
   };
 }
 
-describe('a claim is served', () => {
+describe('provisioning', () => {
   test.each([
-    ['when its first pod has a node', claim(), standard, true],
-    ['not before its first pod has a node', claim({ metadata: { annotations: {} } }), standard, false],
+    ['serves a claim once its first pod has a node', claim(), standard, true],
+    ["waits until the claim's first pod has a node", claim({ metadata: { annotations: {} } }), standard, false],
     [
-      'at once where its class says so',
+      'serves a claim at once with Immediate binding',
       claim({ metadata: { annotations: {} } }),
       { ...standard, volumeBindingMode: 'Immediate' },
       true,
     ],
-    ['not when another provisioner does', claim(), { ...standard, provisioner: 'other' }, false],
-    ['not twice', claim({ spec: { volumeName: 'pvc-x' } }), standard, false],
-    ['not when it is being deleted', claim({ metadata: { deletionTimestamp: 'now' } }), standard, false],
-    ['not as a block device', claim({ spec: { volumeMode: 'Block' } }), standard, false],
+    ['ignores a claim of another provisioner', claim(), { ...standard, provisioner: 'other' }, false],
+    ['ignores a bound claim', claim({ spec: { volumeName: 'pvc-x' } }), standard, false],
+    ['ignores a claim that is being deleted', claim({ metadata: { deletionTimestamp: 'now' } }), standard, false],
+    ['ignores a claim for a block device', claim({ spec: { volumeMode: 'Block' } }), standard, false],
   ] as const)('%s', (_, what, storageClass, wanted) => {
     expect(isWanted(what, storageClass)).toBe(wanted);
   });
 });
 
-test('a volume is local to its node, bound to exactly its claim, and reclaimed as its class says', () => {
+test("a volume is local, bound to its claim, and has its class's reclaim policy", () => {
   const volume = persistentVolume(claim(), { ...standard, reclaimPolicy: 'Retain' }, '/volumes', 'node');
   expect(volume).toMatchObject({
     metadata: { name: `pvc-${uid}` },
@@ -59,7 +59,7 @@ test('a volume is local to its node, bound to exactly its claim, and reclaimed a
   });
 });
 
-describe('a folder is removed', () => {
+describe('reclaiming', () => {
   const released = (more: Partial<Volume['metadata']> = {}, policy = 'Delete', phase = 'Released'): Volume => ({
     metadata: {
       name: `pvc-${uid}`,
@@ -70,17 +70,17 @@ describe('a folder is removed', () => {
     status: { phase },
   });
   test.each([
-    ['with a released volume', released(), `/volumes/pvc-${uid}`],
-    ['not while the claim is there', released({}, 'Delete', 'Bound'), undefined],
-    ['not where the class retains', released({}, 'Retain'), undefined],
-    ['not for a volume that somebody else made', released({ annotations: {} }), undefined],
-    ['not for a name that leads elsewhere', released({ name: '../../etc' }), undefined],
+    ['removes the folder of a released volume', released(), `/volumes/pvc-${uid}`],
+    ['keeps a bound volume', released({}, 'Delete', 'Bound'), undefined],
+    ['keeps a volume with policy Retain', released({}, 'Retain'), undefined],
+    ['keeps a volume of another provisioner', released({ annotations: {} }), undefined],
+    ['ignores a volume name with path traversal', released({ name: '../../etc' }), undefined],
   ] as const)('%s', (_, volume, folder) => {
     expect(reclaimable(volume, '/volumes')).toBe(folder);
   });
 });
 
-test('a volume is on the node that was selected for its pod, or on the first where a class does not wait for one', () => {
+test("a volume is on the claim's selected node, or on the first node if none is selected", () => {
   const nodeOf = (what: Claim) => {
     const { spec } = persistentVolume(what, standard, '/volumes', 'first') as { spec: { nodeAffinity: object } };
     return JSON.stringify(spec.nodeAffinity);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { PROVISIONER } from './layout.ts';
 
-/** The parts of API objects that provisioning looks at. */
+/** The fields of a PersistentVolumeClaim that provisioning reads. */
 export interface Claim {
   metadata: {
     name: string;
@@ -16,7 +16,7 @@ export interface Claim {
     volumeMode?: string;
     accessModes: string[];
     resources: { requests: { storage: string } };
-    /** What the volume begins as a copy of. */
+    /** The source that the volume is copied from. */
     dataSource?: { kind: string; name: string };
   };
 }
@@ -37,7 +37,10 @@ export interface Volume {
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 
-/** Whether a claim is ours to serve now: right class, not served yet, and its first pod has a node where it must wait. */
+/**
+ * Whether to provision a claim now: it has a local class, is unbound and, with WaitForFirstConsumer, has a selected
+ * node.
+ */
 export function isWanted(claim: Claim, storageClass: StorageClass): boolean {
   if (storageClass.provisioner !== PROVISIONER) return false;
   if (claim.spec.volumeName || claim.metadata.deletionTimestamp) return false;
@@ -52,8 +55,8 @@ export function volumeName(claim: Claim): string {
 }
 
 /**
- * The PersistentVolume for a claim. It is a `local` volume and not a `hostPath`, because Kubernetes applies a pod's
- * fsGroup to local volumes only. It is on the node that was selected for its pod, else on the first.
+ * Builds the PersistentVolume for a claim, on the claim's selected node or else on `first`. It is `local` instead of
+ * `hostPath` because Kubernetes applies a pod's fsGroup only to local volumes.
  */
 export function persistentVolume(claim: Claim, storageClass: StorageClass, volumes: string, first: string): object {
   const { name, namespace, uid, annotations } = claim.metadata;
@@ -82,8 +85,8 @@ export function persistentVolume(claim: Claim, storageClass: StorageClass, volum
 }
 
 /**
- * The folder to remove with a volume whose claim is gone, or undefined. It follows from the volume's name, never from
- * the path in it: what an object says must not make us delete elsewhere.
+ * Returns the folder to delete for a released volume, or undefined. It is derived from the volume's name, never from
+ * its path, so that an API object cannot make the provisioner delete other files.
  */
 export function reclaimable(volume: Volume, volumes: string): string | undefined {
   const { name, annotations, deletionTimestamp } = volume.metadata;
