@@ -5,23 +5,23 @@ import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereu
 import type { Observation, ObservedNode, ObservedOrganization } from '../../src/controllers/consortium/observation.ts';
 import { decideClaims, organizationNamespace } from '../../src/domain/directory/claims.ts';
 
-/** Fixtures of the tests in this folder: a network of four organizations in which everything is as it should be, before its genesis is stored. */
+/** Organizations of the Consortium fixtures, which describe a healthy network before its genesis is stored. */
 
 export const organizations = ['alpha', 'bravo', 'charlie', 'delta'] as const;
 
 export const now = new Date('2026-03-01T12:00:00Z');
 
-/** The same key for the same name, so that golden files do not change. */
+/** Derives a node identity from a name, so that golden files are stable. */
 export function fixedIdentity(name: string): NodeIdentity {
   return nodeIdentity(Buffer.from(name.padEnd(32, '.')).toString('hex').slice(0, 64));
 }
 
-/** A PEM block that is no certificate, where only its text matters. */
+/** Builds a PEM block that is not a real certificate, for tests that compare only text. */
 export function fakePem(name: string): string {
   return `-----BEGIN CERTIFICATE-----\n${Buffer.from(name).toString('base64')}\n-----END CERTIFICATE-----\n`;
 }
 
-/** What a test changes of the spec; parsed by the schema, so defaults are the real ones. */
+/** Builds a Consortium with spec overrides. The schema parses it, so the real defaults apply. */
 export function consortium(spec: object = {}, status?: Consortium['status']): Consortium {
   return {
     apiVersion: 'quorum-operator.io/v1alpha1',
@@ -106,7 +106,6 @@ export function observe(of: Consortium = consortium(), change: Partial<Observati
   };
 }
 
-/** The observation with one node changed. */
 export function withNode(observation: Observation, name: string, change: Partial<ObservedNode>): Observation {
   return {
     ...observation,
@@ -114,7 +113,6 @@ export function withNode(observation: Observation, name: string, change: Partial
   };
 }
 
-/** The observation with one organization changed. */
 export function withOrganization(
   observation: Observation,
   name: string,

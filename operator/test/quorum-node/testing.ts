@@ -8,14 +8,13 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { NodeObservation } from '../../src/controllers/quorum-node/observation.ts';
 import type { MemberDirectory } from '../../src/domain/directory/directory.ts';
 
-/** Parts of observations for tests: a Development consortium `demo` of four organizations, seen by a node of `alpha`. */
+/** QuorumNode fixtures: Development consortium `demo` with four organizations, observed by a node of `alpha`. */
 
 const apiVersion = 'quorum-operator.io/v1alpha1';
 export const organizations = ['alpha', 'bravo', 'charlie', 'delta'] as const;
-/** Moment of all tests. */
 export const NOW = new Date('2026-03-01T12:00:00Z');
 
-/** A key that is the same in every run; of no worth. */
+/** Fixed test identities, by organization. */
 export const identities = Object.fromEntries(
   organizations.map((name, index) => [name, nodeIdentity(String(index + 1).repeat(64))]),
 ) as Record<(typeof organizations)[number], ReturnType<typeof nodeIdentity>>;
@@ -127,7 +126,7 @@ export function directory(): MemberDirectory {
 
 export const jwks = { keys: [{ kty: 'EC' as const, crv: 'P-256', kid: 'one', x: 'AA', y: 'AA' }] };
 
-/** A node for which nothing is missing and nothing runs yet. */
+/** Observes a node that has all its dependencies and no pod yet. */
 export function observe(change: Partial<NodeObservation> = {}): NodeObservation {
   return {
     node: quorumNode(),
@@ -163,7 +162,7 @@ function service(clusterIP: string): KubeObject {
   return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alpha-validator-p2p' }, spec: { clusterIP } };
 }
 
-/** The node's Service for peers outside, with what the cluster gave it. */
+/** Builds the node's external Service with the port or ingress that the cluster assigned. */
 export function externalService(
   type: 'LoadBalancer' | 'NodePort',
   given: { nodePort?: number; ingress?: { ip?: string; hostname?: string }[] } = {},
@@ -177,7 +176,7 @@ export function externalService(
   };
 }
 
-/** The node's StatefulSet at a revision, as its controller reports it. */
+/** Builds the node's StatefulSet with the given update revision in its status. */
 export function statefulSet(updateRevision: string): KubeObject {
   return {
     apiVersion: 'apps/v1',
@@ -187,7 +186,6 @@ export function statefulSet(updateRevision: string): KubeObject {
   };
 }
 
-/** The node's pod. */
 export function pod(
   change: { revision?: string; ready?: boolean; deleting?: boolean; geth?: object } = {},
 ): KubeObject {
@@ -217,7 +215,7 @@ export function pod(
   };
 }
 
-/** What the door of a healthy validator says. */
+/** Builds the gateway status of a healthy validator. */
 export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   return {
     time: NOW.toISOString(),
@@ -235,7 +233,7 @@ export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   };
 }
 
-/** A node that runs what it should and serves. */
+/** Observes a node whose pod is up to date and serving. */
 export function observeServing(change: Partial<NodeObservation> = {}, says: Partial<NodeStatus> = {}): NodeObservation {
   return observe({
     statefulSet: statefulSet('one'),
@@ -247,7 +245,7 @@ export function observeServing(change: Partial<NodeObservation> = {}, says: Part
 
 const container = { ready: true, restartCount: 0, image: '', imageID: '' };
 
-/** Status of the pod of a node that serves, as its machine writes it. */
+/** Pod status of a serving node, as the kubelet writes it. */
 export const servingPodStatus = {
   phase: 'Running',
   podIP: '192.0.2.1',

@@ -12,7 +12,7 @@ import type { EventNote } from '../../src/runtime/events.ts';
 import { consortium, observe } from '../consortium/testing.ts';
 import { quorumNode } from '../quorum-node/testing.ts';
 
-/** A validator that a test knows: its organization has no other. */
+/** A test validator, the only one of its organization. */
 export interface Party {
   readonly organization: string;
   readonly identity: NodeIdentity;
@@ -21,17 +21,17 @@ export interface Party {
 const enodeOf = ({ identity }: Party) => `enode://${identity.publicKey}@192.0.2.1:30303`;
 
 /**
- * One of several clusters of a network, of which only that is there on which votes rest: QuorumNodes with their pods, a declaration, and the member
- * directory as the Consortium's controller writes it after each look.
+ * Fake cluster with only the inputs of voting: QuorumNodes and their pods, a Consortium, and the member directory,
+ * which is rewritten after each reconcile.
  */
 export class VotingCluster {
   readonly events: EventNote[] = [];
   readonly votes: VotesElsewhere;
-  /** Of all QuorumNodes here. */
+  /** Role of all QuorumNodes in this cluster. */
   role: 'Validator' | 'Member' = 'Validator';
   /** Annotations of the Consortium. */
   annotations: Record<string, string> = {};
-  /** Metadata of each organization's QuorumNode that a test changes; `gone`: there is none. */
+  /** Metadata overrides for each organization's QuorumNode. `gone` means that it does not exist. */
   readonly nodes: Record<string, Partial<KubeObject['metadata']> | 'gone'> = {};
   readonly #here: readonly Party[];
   #declared: readonly Party[];
@@ -39,7 +39,7 @@ export class VotingCluster {
 
   /**
    * @param here validators with a QuorumNode in this cluster
-   * @param declared all that its Consortium declares at first
+   * @param declared initial validators in the Consortium's spec
    */
   constructor(
     here: readonly Party[],
@@ -55,12 +55,12 @@ export class VotingCluster {
     this.#write();
   }
 
-  /** Changes `spec.validators`; the directory follows a moment later. */
+  /** Changes `spec.validators`. The directory follows at the next reconcile. */
   declare(declared: readonly Party[]): void {
     this.#declared = declared;
   }
 
-  /** One look of the controller of votes, and the reconcile of the Consortium that follows. */
+  /** Runs the validators controller once, then rewrites the directory as the Consortium controller would. */
   async look(): Promise<void> {
     const log = { debug: () => undefined } as never;
     await this.votes.look(this.#consortium() as Consortium & KubeObject, log);

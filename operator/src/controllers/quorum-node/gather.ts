@@ -34,8 +34,9 @@ import { managerIn } from './transaction-manager.ts';
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
 /**
- * Reads everything about a node once, from the caches but for what users own: ConfigMaps with their keys.
- * @param now.prepared the operator may read in the node's namespace; before that only the caches are looked at
+ * Reads all inputs of a node's reconcile from the caches. User-owned objects, such as JWK Set ConfigMaps, are read from
+ * the API server.
+ * @param now.prepared whether the operator may read in the node's namespace; if not, only the caches are used
  */
 export async function gather(
   deps: GatherDeps,
@@ -120,7 +121,7 @@ function defaultSenders(
   return Object.fromEntries(entries);
 }
 
-/** The oldest node of the namespace that names the signer. */
+/** Returns the oldest node in the namespace that references the signer. */
 function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
   const age = ({ metadata: { creationTimestamp, name } }: KubeObject) => `${creationTimestamp} ${name}`;
   const [first] = informers
@@ -131,7 +132,7 @@ function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signe
   return first?.metadata.name;
 }
 
-/** The QuorumBackup that asks for a cold copy of this node. */
+/** Returns the name of the QuorumBackup that requests a cold copy of this node, if any. */
 export function copyWish(
   { informers }: Pick<GatherDeps, 'informers'>,
   { metadata, spec }: QuorumNode,
@@ -145,8 +146,9 @@ export function copyWish(
 }
 
 /**
- * ConfigMap with the genesis that nodes are given now, transitions included.
- * @returns undefined while transitions are declared and it is not decided yet which of them nodes get: without them a node that had one does not start.
+ * Returns the name of the ConfigMap with the current chain configuration, including transitions.
+ * @returns undefined while declared transitions are undecided, because a node that had a transition cannot start
+ * without one
  */
 function givenGenesis(consortium: Consortium | undefined, name: string): string | undefined {
   const given = consortium?.status?.chainConfiguration?.configMap;
@@ -155,8 +157,8 @@ function givenGenesis(consortium: Consortium | undefined, name: string): string 
 }
 
 /**
- * A key that the cache does not have is asked for before anybody calls it lost, or waits for it: what a person brings, with `kubectl create secret`,
- * has none of the labels by which caches are filled.
+ * Reads the node key, falling back to the API server before it counts as missing. A Secret from `kubectl create secret`
+ * lacks the operator's labels and is not cached.
  */
 async function readNodeKey(
   deps: GatherDeps,

@@ -176,28 +176,28 @@ function manifests(observation: NodeObservation): KubeObject[] {
 
 const GATEWAY_VOLUMES = ['hsm-pin', 'hsm-token', 'database-tls', 'door-config'];
 
-it.each(GATEWAY_VOLUMES)('some fixture has a volume named %s', (name) => {
+it.each(GATEWAY_VOLUMES)('at least one fixture has a volume named %s', (name) => {
   const volumes = Object.values(fixtures).flatMap((one) => manifests(one).at(-1)!.spec.template.spec.volumes);
   expect(volumes).toContainEqual(expect.objectContaining({ name }));
 });
 
 describe.each(Object.entries(fixtures))('%s', (name, observation) => {
-  it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
+  it('has no findings', () => expect(decide(observation)).toEqual([]));
 
-  it('gets these manifests', async () => {
+  it('matches its golden file', async () => {
     const [base, text] = [goldenText(manifests(fixtures.validator!)), goldenText(manifests(observation))];
     const file = `../../../test/golden/quorum-node/${name}`;
     if (name === 'validator') await expect(text).toMatchFileSnapshot(`${file}.yaml`);
     else await expect(goldenDiff(base, text)).toMatchFileSnapshot(`${file}.diff`);
   });
 
-  it('gets a configuration that the door accepts as it is', () => {
+  it('gets a gateway configuration that the schema accepts unchanged', () => {
     const secret = doorConfigSecret(frameOf(observation), doorPlanOf(observation));
     const text = Buffer.from(secret.data['door.json'], 'base64').toString('utf8');
     expect(doorConfigSchema.parse(JSON.parse(text))).toEqual(JSON.parse(text));
   });
 
-  it('mounts the node key in geth alone, and PIN and token in the door alone', () => {
+  it('mounts the node key only in geth, and the PIN and token only in the gateway', () => {
     const spec = manifests(observation).at(-1)!.spec.template.spec;
     const seenBy = (volume: string) =>
       [...spec.initContainers, ...spec.containers]
@@ -210,18 +210,18 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   });
 });
 
-describe('names after content', () => {
+describe("the name of the gateway's configuration Secret", () => {
   const name = (observation: NodeObservation) =>
     doorConfigSecret(frameOf(observation), doorPlanOf(observation)).metadata.name;
 
-  it('keeps the name for the same configuration', () => expect(name(observe())).toBe(name(observe())));
+  it('is stable for the same configuration', () => expect(name(observe())).toBe(name(observe())));
 
-  it('gives another configuration another name, and so the pod another template', () => {
+  it('changes with the configuration', () => {
     const genesis = { ...observe().genesis!, configHash: 'other' };
     expect(name(observe({ genesis }))).not.toBe(name(observe()));
   });
 
-  it('keeps the name when issuers or their keys change, so no pod restarts', () => {
+  it('is unaffected by issuers and their keys, so that changing them restarts no pod', () => {
     const rotated = [{ ...issuers[0]!, keys: { kind: 'ok', jwks: { keys: [{ kty: 'RSA', kid: 'two' }] } } }];
     expect(name(observe({ issuers }))).toBe(name(observe()));
     expect(name(observe({ issuers: rotated as typeof issuers }))).toBe(name(observe()));
@@ -238,7 +238,7 @@ it('tracing changes the manifests only when it is enabled', () => {
   expect(goldenText(manifests(on!))).toContain('timeoutSeconds: 10');
 });
 
-it('a database password is mounted in the gateway alone, from an optional Secret, in place of a client certificate', () => {
+it('mounts a database password only in the gateway, from an optional Secret, with no client certificate', () => {
   const postgres = { host: 'db', name: 's', user: 'a.b@c', passwordSecretRef: { name: 'rds', key: 'secret' } };
   const node = quorumNode({ signerRef: { name: 'alpha-signer' } });
   const observation = observe({ node, signer: hsmSigner({ database: { postgres } }) });
@@ -262,13 +262,13 @@ it('a database password is mounted in the gateway alone, from an optional Secret
   expect(JSON.stringify([volumes, database])).not.toContain('database-tls');
 });
 
-it('a signer reaches a database outside the cluster where it is declared to be, and nowhere else', () => {
+it("limits a signer's egress to an external database to the declared CIDRs", () => {
   const postgres = { host: 'db.example', name: 's', user: 's', certificate: {}, cidrs: ['192.0.2.0/28'] };
   const access = databaseAccess(hsmSigner({ database: { postgres } }));
   expect(access).toEqual({ port: 5432, peers: [{ ipBlock: { cidr: '192.0.2.0/28' } }] });
 });
 
-it('of the namespace of its database a signer reaches the pods whose labels are declared, and no other', () => {
+it("limits a signer's egress to an in-cluster database to pods with the declared labels", () => {
   const postgres = { host: 'db.data.svc', name: 's', user: 's', certificate: {}, podLabels: { app: 'postgres' } };
   const access = databaseAccess(hsmSigner({ database: { postgres } }));
   expect(access).toEqual({ port: 5432, peers: [podsIn('data', postgres.podLabels)] });

@@ -39,14 +39,14 @@ const deps = {
 const running = (startedAt: string) => pod({ geth: { state: { running: { startedAt } } } });
 const reasonsOf = (told: ReturnType<typeof integrityConditions>) => told.map(({ reason }) => reason);
 
-describe('what only shows when it is too late', () => {
-  it('is well with a node that runs what the genesis says', async () => {
+describe('the integrity checks', () => {
+  it('pass for a node whose configuration matches the genesis', async () => {
     const told = integrityConditions(await new IntegrityWatch(deps).look(observeServing()));
     expect(reasonsOf(told)).toEqual(['ConfigurationMatches', 'BlocksFinal', 'PeersKnown']);
     expect(integrityNews([], told)).toEqual([]);
   });
 
-  it('other settings are named, and asked for once a process', async () => {
+  it('name differing settings, and query them once per geth process', async () => {
     reported = { ...config, qbft: { blockperiodseconds: 3 } };
     asked = 0;
     const watch = new IntegrityWatch(deps);
@@ -61,7 +61,7 @@ describe('what only shows when it is too late', () => {
     expect(reasonsOf(integrityConditions(restarted))[0]).toBe('ConfigurationMatches');
   });
 
-  it('replaced blocks are told, once each time', async () => {
+  it('report a chain reorganization with a single event', async () => {
     const watch = new IntegrityWatch(deps);
     reorganizations = 2;
     const told = integrityConditions(await watch.look(observeServing()));
@@ -72,7 +72,7 @@ describe('what only shows when it is too late', () => {
     reorganizations = 0;
   });
 
-  it('a peer that is in no directory is a stranger once it stays', async () => {
+  it('report a peer that is not in the directory only if it stays connected', async () => {
     const stranger = 'f'.repeat(128);
     const observation = observeServing({}, { peerIds: [identities.bravo.publicKey, stranger] });
     const watch = new IntegrityWatch(deps);
@@ -82,7 +82,7 @@ describe('what only shows when it is too late', () => {
     now = NOW;
   });
 
-  it('nothing is said about a node that does not answer', async () => {
+  it('report nothing for a node that does not respond', async () => {
     expect(await new IntegrityWatch(deps).look(observeServing({ door: undefined }))).toEqual({});
     expect(integrityConditions({})).toEqual([]);
   });

@@ -14,22 +14,22 @@ import { getCondition } from '../../runtime/conditions.ts';
 import { GENESIS_VOLUME } from './build/stateful-set.ts';
 import type { Integrity, NodeObservation } from './observation.ts';
 
-/** A count of reorganizations is asked for no more often than this, and a peer is a stranger after it. Milliseconds. */
+/** Polling interval for the reorganization count, and the time an unlisted peer must stay connected to be reported. */
 const REORGANIZATIONS_MS = 60_000;
 const STRANGER_MS = 45_000;
 
 interface Known {
-  /** Process that it is about: pod and start of geth. */
+  /** Identifies the geth process by pod UID and start time. */
   readonly process: string;
   differences?: readonly string[];
   configHash?: string;
   reorganizations?: number;
   askedAt: number;
-  /** Since when each unknown peer is there. */
+  /** Time at which each unlisted peer was first seen, in epoch milliseconds. */
   readonly strangers: Map<string, number>;
 }
 
-/** Looks at what only shows when it is too late: another configuration, replaced blocks, peers that nobody declared. */
+/** Detects faults that health probes miss: a different chain configuration, reorganizations and unlisted peers. */
 export class IntegrityWatch {
   readonly #deps: Pick<ControllerDeps, 'doors' | 'informers' | 'now' | 'log'>;
   readonly #known = new Map<string, Known>();
@@ -68,7 +68,10 @@ export class IntegrityWatch {
     return known;
   }
 
-  /** What the node reports against what its pod was started with; what it is to be started with next is the roll-out's affair. */
+  /**
+   * Compares the configuration that geth reports with the one its pod started with. Pending changes are left to the
+   * rollout.
+   */
   async #compare(
     { node, pod }: NodeObservation,
     target: DoorTarget,
@@ -102,19 +105,22 @@ export class IntegrityWatch {
   }
 }
 
-/** How many times a node replaced blocks, by the metrics of its geth; undefined when they do not tell. */
+/** Parses the number of chain reorganizations from geth's metrics. Returns undefined if the metric is absent. */
 export function reorganizationsIn(metrics: string): number | undefined {
   const count = /^chain_reorg_executes\s+(\d+)/m.exec(metrics)?.[1];
   return count === undefined ? undefined : Number(count);
 }
 
-/** ConfigMap of the genesis that the pod was started with. */
+/** Returns the name of the genesis ConfigMap that the pod mounts. */
 function genesisOf(pod: KubeObject | undefined): string | undefined {
   const volumes = (pod?.spec?.volumes ?? []) as { name: string; configMap?: { name?: string } }[];
   return volumes.find(({ name }) => name === GENESIS_VOLUME)?.configMap?.name;
 }
 
-/** A member that leaves is out of the directory a moment before it is hung up on, so only peers that stay are strangers. */
+/**
+ * Lists peers that stay connected without being in the directory. The grace period covers a leaving member, which is
+ * unlisted just before it is disconnected.
+ */
 function strangers(
   { directory, door }: NodeObservation,
   since: Map<string, number>,
@@ -136,7 +142,7 @@ interface Told {
   readonly message: string;
 }
 
-/** The conditions about it. What is not known is left as it was. */
+/** Builds the integrity conditions. Unknown results are omitted, so their stored conditions stay unchanged. */
 export function integrityConditions({ differences, reorganizations, strangers: peers }: Integrity): Told[] {
   const told: Told[] = [];
   const add = (type: string, holds: boolean, yes: [Reason, string], no: [Reason, string]) => {
@@ -179,7 +185,7 @@ export function integrityConditions({ differences, reorganizations, strangers: p
   return told;
 }
 
-/** What has to be an event: a condition that is False now and was not, or says something else than before. */
+/** Selects the conditions that need an event: those that turned False, or are False with a new message. */
 export function integrityNews(before: readonly Condition[] | undefined, told: readonly Told[]): Told[] {
   return told.filter(({ type, status, message }) => {
     const known = getCondition(before, type);

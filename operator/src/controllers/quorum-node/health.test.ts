@@ -13,23 +13,23 @@ function imported(qbft: Record<string, number>): Consortium {
   } as unknown as Consortium;
 }
 
-describe('the age up to which a last block is fresh', () => {
-  it('is three periods and two time-outs', () => {
+describe('the age limit of a fresh block', () => {
+  it('is three block periods plus two request timeouts', () => {
     expect(freshBlockLimit(demoConsortium())).toBe(12);
   });
 
-  it('has room for an empty period, by what an imported genesis says', () => {
+  it('includes the empty block period of an imported genesis', () => {
     const slow = imported({ blockperiodseconds: 5, emptyblockperiodseconds: 60, requesttimeoutseconds: 60 });
     expect(freshBlockLimit(slow)).toBe(60 + 5 + 2 * 60);
   });
 
-  it('has room for rounds that grow while an idle chain waits, where the time-out is shorter than the empty period', () => {
+  it('allows for growing rounds when the timeout is shorter than the empty block period', () => {
     // Measured with one of four validators down: up to 50 s between blocks.
     const measured = { blockperiodseconds: 2, emptyblockperiodseconds: 10, requesttimeoutseconds: 4 };
     expect(freshBlockLimit(imported({ ...measured, maxRequestTimeoutSeconds: 30 }))).toBe(2 + 4 + 8 + 16 + 30);
   });
 
-  it('is that of the settings at the height of the node', () => {
+  it("uses the settings in effect at the node's height", () => {
     const consortium = {
       ...demoConsortium(),
       status: {

@@ -6,7 +6,7 @@ import { gethStartedAt } from '../../domain/rollout/others.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 
-/** The node has a recent block: the network seals, and the node follows it. */
+/** Whether the node has a recent block, which shows that the network seals and the node follows it. */
 export function isFresh(observation: Pick<NodeObservation, 'door' | 'consortium'>): boolean {
   const { door, consortium } = observation;
   const age = blockAge(door?.status);
@@ -14,8 +14,9 @@ export function isFresh(observation: Pick<NodeObservation, 'door' | 'consortium'
 }
 
 /**
- * Why geth imports no blocks, where the block period comes from a flag. It reports `syncing` only after a peer has shown it newer blocks, and it drops
- * a peer whose blocks are closer together than its own period. Dropped peers may reconnect at once, so the peer count alone does not show it.
+ * Explains why geth imports no blocks when the block period comes from a flag. geth reports `syncing` only after a peer
+ * has offered newer blocks, and drops a peer whose blocks are closer together than its own period. Dropped peers may
+ * reconnect immediately, so the peer count alone does not reveal this.
  */
 export function rejectedBlocks(
   observation: Pick<NodeObservation, 'door' | 'consortium' | 'genesis'>,
@@ -29,7 +30,7 @@ export function rejectedBlocks(
   return `Peers offered blocks after block ${blockNumber}, and geth imported none. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
 }
 
-/** Other nodes that the member directory knows. */
+/** Lists the other nodes in the member directory. */
 export function expectedPeers(
   observation: Pick<NodeObservation, 'directory' | 'identity'>,
 ): { publicKey: string; enode: string; name: string }[] {
@@ -39,8 +40,8 @@ export function expectedPeers(
 }
 
 /**
- * A validator that had its turn several times and proposed nothing: geth runs, but does not mine, or the others refuse what it proposes.
- * Judged only once it has been in the set, and running, for as many turns as that takes.
+ * Whether a validator has proposed nothing in three turns, because geth does not mine or its proposals are rejected.
+ * Applies only once the node has been running and in the validator set for that long.
  */
 export function proposesNothing(observation: Pick<NodeObservation, 'node' | 'pod' | 'door' | 'consortium'>): boolean {
   const { node, pod, door, consortium } = observation;

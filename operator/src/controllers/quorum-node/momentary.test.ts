@@ -9,17 +9,17 @@ const node = (status?: object) => ({ metadata: { creationTimestamp: created }, s
 const verdict = (kind: 'progressing' | 'stalled', reason: string) => ({ kind, reason, message: 'm' }) as Verdict;
 const waits = verdict('progressing', 'DirectoryNotReady');
 
-it('keeps a wait for its own work to itself for a moment, and tells it when that is over', () => {
+it("delays reporting a new node's wait for the operator until the grace period ends", () => {
   expect(untilTold(node({ observedGeneration: -1 }), waits, after(2.5))).toBe(MOMENT_SECONDS - 2);
   expect(untilTold(node(), waits, after(MOMENT_SECONDS - 0.1))).toBe(1);
   expect(untilTold(node(), waits, after(MOMENT_SECONDS))).toBe(0);
 });
 
 it.each<[string, object | undefined, Verdict, Date]>([
-  ['a wait for what others must do', undefined, verdict('progressing', 'SignerNotFound'), after(1)],
-  ['what needs a person', undefined, verdict('stalled', 'KeyLost'), after(1)],
-  ['a wait of a node that has told something', { conditions: [{ type: 'Ready' }] }, waits, after(1)],
-  ['a wait of a node whose clock is ahead', undefined, waits, after(-1)],
-])('tells %s at once', (_, status, result, now) => {
+  ['a wait for a resource that the user must create', undefined, verdict('progressing', 'SignerNotFound'), after(1)],
+  ['a stalled verdict', undefined, verdict('stalled', 'KeyLost'), after(1)],
+  ['a wait of a node that already has conditions', { conditions: [{ type: 'Ready' }] }, waits, after(1)],
+  ['a wait of a node whose creation time is in the future', undefined, waits, after(-1)],
+])('reports %s immediately', (_, status, result, now) => {
   expect(untilTold(node(status), result, now)).toBe(0);
 });

@@ -2,17 +2,17 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
 
-/** Seconds after a node's creation in which a wait for the operator's own work is no news. */
+/** Time after a node's creation during which a wait for the operator's own work is not reported. */
 export const MOMENT_SECONDS = 30;
 
-/** What the operator itself makes, in the moment after a node was created. */
+/** Waits for objects that the operator itself creates right after the node. */
 const OWN_WORK: ReadonlySet<Reason | undefined> = new Set([reasons.NodeKeyNotReady, reasons.DirectoryNotReady]);
 
 /**
- * A new node waits a second or so for its own key and its line in the member directory, one of hundreds longer. Telling that would be a status and an event a
- * node which are outdated before anybody reads them, so it is told only once it lasts. The status that a new resource has by default
- * says meanwhile that it is not ready.
- * @returns seconds until the wait is to be told; 0 when the verdict is to be told now
+ * Delays the first status of a new node that waits only for its key or directory entry. That takes about a second, or
+ * longer with hundreds of nodes, so the status and event would be outdated before they are read. Meanwhile the default
+ * status shows the node as not ready.
+ * @returns seconds until the wait is reported, or 0 to report the verdict now
  */
 export function untilTold(node: QuorumNode, result: Verdict, now: Date): number {
   const told = (node.status?.conditions ?? []).length > 0;

@@ -16,7 +16,7 @@ import type { TransactionManager } from '../../domain/tessera/node-link.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
 import type { Adoption } from './adoption-verdict.ts';
 
-/** What gather read: everything that a decision about one node rests on, at one moment. */
+/** Snapshot of all inputs to the decisions about one node. */
 export interface NodeObservation {
   readonly node: QuorumNode;
   readonly consortium?: Consortium | undefined;
@@ -28,29 +28,28 @@ export interface NodeObservation {
     readonly defaultSofthsmImage?: string | undefined;
   };
   readonly genesis?: GenesisReading | undefined;
-  /** The Consortium may still replace this imported genesis, or already has. */
+  /** Whether the Consortium may still replace this imported genesis, or already has. */
   readonly genesisUnconfirmed?: boolean | undefined;
-  /** Those that transitions have replaced, as `<SHA-256>/<configHash>`. */
+  /** Chain configurations that transitions have replaced, as `<SHA-256>/<configHash>`. */
   readonly earlierConfigurations?: readonly string[] | undefined;
   readonly directory?: MemberDirectory | undefined;
-  /** PEM of the organization's and the operator's certificate authorities, from the organization's namespace. */
+  /** PEM bundles of the organization's and the operator's CAs, read from the organization's namespace. */
   readonly authorities: { readonly organization?: string | undefined; readonly operator?: string | undefined };
-  /** As they were seen to in this reconcile. */
+  /** Certificates ensured in this reconcile. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Why they could not be. */
+  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
-  /** What is known of the data that it is to take over. */
   readonly adoption?: Adoption | undefined;
   readonly identity?: NodeIdentity | undefined;
-  /** Why the content of the key's Secret is not a node key. */
+  /** Reason why the key Secret does not hold a valid node key. */
   readonly keyProblem?: string | undefined;
-  /** The key has a byte order mark or white space that geth would reject. */
+  /** Whether the key has a byte order mark or whitespace that geth would reject. */
   readonly keyNeedsCleaning?: boolean | undefined;
   readonly peerService?: KubeObject | undefined;
   /** The Service for peers outside the cluster. */
   readonly externalService?: KubeObject | undefined;
   readonly signer?: HsmSigner | undefined;
-  /** The first node that carries this signer: an embedded database is on its volume. */
+  /** Name of the oldest node with this signer, whose volume holds an embedded signer database. */
   readonly signerKeeper?: string | undefined;
   readonly tessera?: TesseraNode | undefined;
   /** Default sender key by TesseraNode name, for the Tessera in the spec and the one that the pod still uses. */
@@ -59,43 +58,42 @@ export interface NodeObservation {
   readonly statefulSet?: KubeObject | undefined;
   readonly pod?: KubeObject | undefined;
   readonly door?: DoorReading | undefined;
-  /** The machine under the pod when it takes no new pods. */
+  /** Name of the pod's Kubernetes node, if it is cordoned. */
   readonly cordoned?: string | undefined;
-  /** A QuorumBackup asks for the node to be stopped, for a copy of its chain data. */
+  /** Name of the QuorumBackup that needs the node stopped to copy its chain data. */
   readonly copyFor?: string | undefined;
-  /** It is its turn: there is to be no pod until the copy is made. */
+  /** Whether the node holds the lock for a copy and must have no pod until the copy is done. */
   readonly stopped?: boolean | undefined;
-  /** The Tessera whose planned restart geth must not run through. */
+  /** The Tessera during whose planned restart geth must stay stopped. */
   readonly heldFor?: TransactionManager | undefined;
-  /** What it keeps in place of the images that it is to run. */
+  /** Previous pod template, kept instead of one with the requested images. */
   readonly kept?: KeptTemplate | undefined;
-  /** The roll-out lock lets the pod be evicted. */
+  /** Whether the rollout lock allows the pod's eviction. */
   readonly evictable?: boolean | undefined;
-  /** What the node was found to be besides alive. */
   readonly integrity?: Integrity | undefined;
-  /** How geth ended last. */
+  /** geth's most recent exit. */
   readonly lastStop?: LastStop | undefined;
   /** The other nodes of the consortium in this cluster. */
   readonly others: readonly OtherNode[];
-  /** The doors of the organization's other nodes. */
+  /** Gateways of the organization's other nodes. */
   readonly doors?: readonly OtherDoor[] | undefined;
 }
 
-/** The pod's template with which a node served last. */
+/** The pod template with which a node last served. */
 export interface KeptTemplate {
   readonly template: object;
-  /** The images that it was made for. */
+  /** Images requested for this template, as `imagesKey` joins them. */
   readonly images: string;
-  /** The node that did not come up with the new images, by role and name. Undefined: its own turn to try them has not come yet. */
+  /** Role and name of the node that failed with the new images. Undefined if this node is only waiting for its turn. */
   readonly failed?: string | undefined;
 }
 
-/** Its pod runs what its StatefulSet has, and that is not what is asked for: new images reach the StatefulSet when the node's turn has come. */
+/** Whether new images are pending. They are written to the StatefulSet only when it is the node's turn. */
 export function waitsForTurn({ kept }: Pick<NodeObservation, 'kept'>): boolean {
   return kept !== undefined && kept.failed === undefined;
 }
 
-/** The node is one of the declared validators, so the Consortium makes its key. */
+/** Whether `spec.validators` lists the node, in which case the Consortium controller creates its key. */
 export function isDeclaredValidator(observation: Pick<NodeObservation, 'node' | 'consortium'>): boolean {
   const { node, consortium } = observation;
   return (consortium?.spec.validators ?? []).some(
@@ -103,28 +101,27 @@ export function isDeclaredValidator(observation: Pick<NodeObservation, 'node' | 
   );
 }
 
-/** Name of the signer whose signing sidecar this node's pod carries. */
+/** Returns the signer's name if it signs in this node's gateway and not in a separate Deployment. */
 export function carriedSigner(observation: Pick<NodeObservation, 'node' | 'signer'>): string | undefined {
   const { node, signer } = observation;
   if (!node.spec.signerRef) return undefined;
   return signer?.spec.placement === 'Deployment' ? undefined : node.spec.signerRef.name;
 }
 
-/** The image that geth runs from: the resource's, or in Development the operator's default. */
+/** Returns geth's image: `spec.image`, or in Development the operator's default. */
 export function gethImage({ node, operator }: NodeObservation): string | undefined {
   return node.spec.image ?? (node.spec.environment === 'Development' ? operator.defaultQuorumImage : undefined);
 }
 
-/** How geth ended, of `QuorumNode.status`. */
 export type LastStop = NonNullable<QuorumNodeStatus['lastStop']>;
 
-/** What a node was found to be besides alive; fields are absent while they are not known. */
+/** Results of a node's integrity checks. A field is absent while unknown. */
 export interface Integrity {
-  /** Settings in which it runs with another configuration than that of the genesis. */
+  /** Settings in which the running chain configuration differs from the genesis. */
   readonly differences?: readonly string[] | undefined;
-  /** Digest of the configuration that it was given and reported to run with. */
+  /** Hash of the pod's chain configuration, set only if geth reports the same settings. */
   readonly configHash?: string | undefined;
-  /** Times that it replaced blocks by others since it started. Under QBFT a block is final, so it never should. */
+  /** Number of chain reorganizations since geth started. QBFT blocks are final, so this should be 0. */
   readonly reorganizations?: number | undefined;
   /** Public keys of connected peers that the member directory does not list. */
   readonly strangers?: readonly string[] | undefined;

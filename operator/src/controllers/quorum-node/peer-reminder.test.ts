@@ -7,7 +7,7 @@ import { PeerReminder } from './peer-reminder.ts';
 const target = { address: '192.0.2.1', servername: 'a', caBundle: '' };
 const log = pino({ level: 'silent' });
 
-it('a peer that is missing is dialled; one that moved is first taken from geth, which keeps the old address otherwise', async () => {
+it('dials a missing peer, and first removes a moved peer because geth keeps its old address', async () => {
   const calls: string[] = [];
   let now = NOW.getTime();
   const doors = {

@@ -3,18 +3,18 @@ import type { DoorClient, DoorTarget } from '../../domain/gateway-client/client.
 import { expectedPeers } from './health.ts';
 import type { NodeObservation } from './observation.ts';
 
-/** Seconds between two reminders of one node; geth itself dials static peers about every 30 s. */
+/** Minimum interval between reconnects for one node. geth itself dials static peers about every 30 s. */
 const EVERY_MS = 15_000;
 
 /**
- * Tells a node about members that it is not connected to. geth reads its list of static peers once, at its start; peers that came later it
- * would only meet when they dial in. And it takes no second address for a static peer that it knows: one that moved is taken from it first.
+ * Connects a node to members that it is missing. geth reads its static peers only at startup, so it would not dial
+ * members added later. It also ignores a new address for a known static peer, so a moved peer is removed first.
  */
 export class PeerReminder {
   readonly #doors: Pick<DoorClient, 'consensus'>;
   readonly #now: () => Date;
   readonly #last = new Map<string, number>();
-  /** Enodes that a node was told, by its name and the peer's key. */
+  /** Enodes already added, by node and then by the peer's public key. */
   readonly #told = new Map<string, Map<string, string>>();
 
   constructor(doors: Pick<DoorClient, 'consensus'>, now: () => Date) {

@@ -17,10 +17,10 @@ import { externalEndpoint } from './exposure.ts';
 import { carriedSigner, gethImage, type NodeObservation } from './observation.ts';
 import { certificateSecretOf, managersInUse, transactionManagerOf } from './transaction-manager.ts';
 
-/** Claim of the volume on which a node keeps the signer's embedded database. */
+/** Names the PVC that holds the signer's embedded database on a node. */
 export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;
 
-/** What the resource alone says; see NodeFrame. */
+/** Builds the `NodeFrame`: the name, owner and label values common to a node's manifests. */
 export function frameOf(observation: Pick<NodeObservation, 'node' | 'signer'>): NodeFrame {
   const { node } = observation;
   return {
@@ -52,10 +52,10 @@ export function accessOf(observation: NodeObservation): NodeAccess {
   };
 }
 
-/** Members outside this cluster: the ranges they connect from, and where they are connected to. */
+/** Collects the source ranges and peer endpoints of members outside this cluster. */
 function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefined): NodeAccess['remote'] {
   const remote = spec.organizations.flatMap((organization) => organization.remote ?? []);
-  // Validators that are declared no longer are peers until they are voted out.
+  // Validators removed from the spec remain peers until they are voted out.
   const leaving = (directory?.organizations ?? [])
     .filter(({ hosted }) => !hosted)
     .map(({ nodes, cidrs }) => ({ cidrs, enodes: nodes.flatMap((node) => (node.leaving ? node.enode : [])) }))
@@ -71,7 +71,7 @@ function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefi
   return { cidrs: [...new Set([...remote, ...leaving].flatMap(({ cidrs }) => cidrs))].sort(), peers };
 }
 
-/** Content of door.json. The observation must have no finding that blocks the template. */
+/** Plans the contents of `door.json`. No finding may block the template. */
 export function doorPlanOf(observation: NodeObservation): DoorPlan {
   const { node, genesis, signer, earlierConfigurations: earlier = [] } = observation;
   if (!genesis) throw new Error('the genesis is unknown');
@@ -95,7 +95,7 @@ export function doorPlanOf(observation: NodeObservation): DoorPlan {
   };
 }
 
-/** The pod. The observation must have no finding that blocks the template. */
+/** Plans the node's pod. No finding may block the template. */
 export function podPlanOf(observation: NodeObservation, doorConfigSecret: string): PodPlan {
   const { node, genesis, operator } = observation;
   const image = gethImage(observation);
@@ -115,7 +115,7 @@ export function podPlanOf(observation: NodeObservation, doorConfigSecret: string
     genesisSha256: genesis.sha256,
     genesisConfigMap: genesis.configMap,
     verbosity: node.spec.logging.verbosity,
-    // geth can be told an address alone; a name is in the enode that peers get.
+    // geth accepts only an IP address here. A host name appears only in the published enode.
     externalAddress: external.kind === 'known' && isIP(external.host) ? external.host : undefined,
     transactionManagerUrl: transactionManagerOf(node)?.url,
     extraArgs: node.spec.extraArgs,

@@ -6,7 +6,7 @@ import { doorPlanOf, frameOf, podPlanOf } from './plan.ts';
 
 const policies = [{ name: 'payments', everyone: true, maxValuePerDay: '1000' }];
 
-/** What a restart of the pod follows from: its template, and the door's configuration that the template names. */
+/** Serializes everything whose change restarts the pod: the StatefulSet and the gateway's configuration. */
 function template(spec: Record<string, unknown>): string {
   const observation = observe({
     node: quorumNode({ role: 'Member', signerRef: { name: 'alpha-signer' } }, { name: 'alpha-member' }),
@@ -16,7 +16,7 @@ function template(spec: Record<string, unknown>): string {
   return JSON.stringify([secret, nodeStatefulSet(frameOf(observation), podPlanOf(observation, secret.metadata.name))]);
 }
 
-test('a change of policies restarts no pod: they are mounted, and nothing of them is in the template', () => {
+test('a change of signing policies leaves the pod template unchanged', () => {
   expect(template({ policies })).toBe(template({}));
   expect(template({})).toContain('alpha-signer-policies');
 });

@@ -42,7 +42,7 @@ const consortium = `qn${unique}`;
 const namespace = `${consortium}-alpha`;
 const operatorNamespace = `qn-operator-${unique}`;
 
-/** Stands in for the door of every pod: no pod runs on a bare API server. */
+/** Stand-in for every pod's gateway, because no pods run on a bare API server. */
 class TestDoors extends DoorClient {
   override async status(): Promise<NodeStatus> {
     const time = new Date();
@@ -84,7 +84,10 @@ function createManager(name: string) {
   return client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database: { embedded: {} } }));
 }
 
-/** Its controller does not run here: what it makes for the nodes that use it, and says. @returns PEM of the authority by which it lets them in */
+/**
+ * Stands in for the TesseraNode controller: creates the client CA and marks the TesseraNode Ready.
+ * @returns the CA certificate, PEM
+ */
 async function managerServes(name: string): Promise<string> {
   const { certificatePem, keyPem } = await createAuthority({ commonName: `${name} nodes`, now: new Date(), days: 1 });
   await client.create(SECRETS, {
@@ -111,7 +114,7 @@ async function writesSeen(): Promise<string[]> {
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
 }
 
-/** Waits until nothing was written for two seconds. */
+/** Waits for two seconds without writes. */
 async function quiet(): Promise<number> {
   for (let last = -1, attempt = 0; attempt < 15; attempt++) {
     const { length } = await writesSeen();
@@ -137,8 +140,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('a QuorumNode that comes before all that it refers to', () => {
-  it('names the Consortium that is missing, and is not stalled', async () => {
+describe('a QuorumNode created before its dependencies', () => {
+  it('names the missing Consortium and is not stalled', async () => {
     await client.create(QUORUMNODES, node('alpha-validator', { role: 'Validator' }));
     const condition = await becomes('alpha-validator', 'ConsortiumNotFound');
     expect(condition.message).toContain(`Consortium ${consortium}`);
@@ -165,7 +168,7 @@ describe('a QuorumNode that comes before all that it refers to', () => {
     await becomes('alpha-validator', 'PodStarting');
   });
 
-  it('lets everything go with the node but what its identity and data rest on', async () => {
+  it('owns its StatefulSet, but not its key or peer Service', async () => {
     const owners = async (type: ResourceType, name: string) =>
       (await get(type, name))!.metadata.ownerReferences?.length ?? 0;
     expect(await owners(STATEFULSETS, 'alpha-validator')).toBe(1);
@@ -174,8 +177,8 @@ describe('a QuorumNode that comes before all that it refers to', () => {
   });
 });
 
-describe('a member with signer, transaction manager and users', () => {
-  it('names one missing thing after the other, and gets its own key', async () => {
+describe('a member with a signer, Tessera and a token issuer', () => {
+  it('reports each missing dependency in turn, and gets its own key', async () => {
     const spec = {
       role: 'Member',
       tesseraRef: { name: 'box' },
@@ -211,14 +214,15 @@ describe('a member with signer, transaction manager and users', () => {
       data,
     });
     await exists(STATEFULSETS, 'alpha-member');
-    // Tessera lets in whom that authority vouches for; the node trusts the organization's, which vouches for Tessera.
+    // The client certificate comes from Tessera's client CA. The node trusts the organization's CA, which issues
+    // Tessera's server certificate.
     const shown = await exists(SECRETS, 'alpha-member-ptm-tls');
     expect(issuedBy(secretText(shown, 'tls.crt')!, authority)).toBe(true);
     const organization = (await get(CONFIGMAPS, 'organization-ca'))!.data['ca.crt'];
     expect(secretText(shown, 'ca.crt')).toBe(organization);
   });
 
-  it('is known to the validator as a peer', async () => {
+  it("appears in the validator's list of allowed peers", async () => {
     const publicKey = Buffer.from((await get(SECRETS, 'alpha-member-nodekey'))!.data.publicKey, 'base64').toString();
     await eventually(
       async () => (await get(CONFIGMAPS, 'alpha-validator-peers'))!.data['permissioned-nodes.json'].includes(publicKey),
@@ -237,7 +241,7 @@ describe('pods', () => {
   it.each(['alpha-validator', 'alpha-member'])('of %s are admitted under Pod Security restricted', async (name) => {
     const enforced = (await client.get(NAMESPACES, { name: namespace }))!.metadata.labels;
     expect(enforced?.['pod-security.kubernetes.io/enforce']).toBe('restricted');
-    // Without controller-manager nobody makes the account that each pod has.
+    // No controller-manager runs here to create the default ServiceAccount.
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
     await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
     const pod = podOf((await get(STATEFULSETS, name))!);
@@ -249,9 +253,9 @@ describe('pods', () => {
   });
 });
 
-describe('what is edited or deleted by hand', () => {
-  it('is put back', async () => {
-    // whatever generation of the node it claims to be of
+describe('a child that is edited or deleted manually', () => {
+  it('is restored', async () => {
+    // A forged generation annotation must not prevent the restore.
     const metadata = { annotations: { [GENERATION_ANNOTATION]: '99' } };
     await client.patch(STATEFULSETS, { namespace, name: 'alpha-validator' }, { metadata, spec: { replicas: 0 } });
     await eventually(
@@ -266,7 +270,7 @@ describe('what is edited or deleted by hand', () => {
     }, 'the policy exists again');
   });
 
-  it('but a node key is never made anew', async () => {
+  it('is not regenerated if it is the node key', async () => {
     const key = (await get(SECRETS, 'alpha-member-nodekey'))!;
     await client.delete(SECRETS, { namespace, name: 'alpha-member-nodekey' });
     const condition = await becomes('alpha-member', 'KeyLost');
@@ -278,13 +282,13 @@ describe('what is edited or deleted by hand', () => {
   });
 });
 
-/** What the controller of StatefulSets says of one. */
+/** Sets the revision in a StatefulSet's status, as the StatefulSet controller would. */
 async function revision(updateRevision: string, name = 'alpha-validator'): Promise<void> {
   const observedGeneration = (await get(STATEFULSETS, name))!.metadata.generation;
   await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
 }
 
-/** A pod of the node's template, which runs. */
+/** Creates a pod from the node's template and marks it as serving. */
 async function runPod(name: string, updateRevision: string): Promise<KubeObject> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
@@ -294,10 +298,10 @@ async function runPod(name: string, updateRevision: string): Promise<KubeObject>
   return created;
 }
 
-describe('a validator whose pod runs', () => {
+describe('a validator with a running pod', () => {
   let pod: KubeObject;
 
-  it('is Ready by what its door says, and is told about peers that it lacks', async () => {
+  it("is Ready based on its gateway's status, and is connected to missing peers", async () => {
     pod = await runPod('alpha-validator', 'one');
     expect((await becomes('alpha-validator', 'Serving')).status).toBe('True');
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
@@ -305,7 +309,7 @@ describe('a validator whose pod runs', () => {
     await eventually(() => calls.some((call) => /^admin_addPeer enode:/.test(call)), 'a missing peer is added');
   });
 
-  it('gets another template with another configuration, and waits for a word before it halts a chain of few', async () => {
+  it('gets a new template, but restarts only with allow-halt when that would halt the chain', async () => {
     const template = async () => JSON.stringify((await get(STATEFULSETS, 'alpha-validator'))!.spec.template);
     const before = await template();
     const cors = ['https://app.example.com'];
@@ -323,7 +327,7 @@ describe('a validator whose pod runs', () => {
   });
 });
 
-describe('a member that changes to another transaction manager', () => {
+describe('a member that switches to another Tessera', () => {
   const name = 'alpha-mover';
   const mounted = async () => {
     const volumes = (await get(STATEFULSETS, name))?.spec.template.spec.volumes as {
@@ -335,7 +339,7 @@ describe('a member that changes to another transaction manager', () => {
   const isTakenBy = async (authority: string, secretName: string) =>
     issuedBy(secretText(await get(SECRETS, secretName), 'tls.crt') ?? '', authority);
 
-  it('keeps its certificate for the one of before until its pod is replaced, and no longer', async () => {
+  it('keeps its certificate for the previous Tessera only until its pod is replaced', async () => {
     await createManager('crate');
     const before = await managerServes('crate');
     await client.create(QUORUMNODES, node(name, { role: 'Member', tesseraRef: { name: 'crate' } }));
@@ -364,8 +368,8 @@ describe('a member that changes to another transaction manager', () => {
   });
 });
 
-describe('a signer whose database is on the volume of a node', () => {
-  it('is for that node alone: another one would count the nonces of its account by itself', async () => {
+describe('a signer with an embedded database', () => {
+  it('is refused on a second node, which would assign nonces independently', async () => {
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'ink', { database: { embedded: {} } }));
     for (const name of ['ink-one', 'ink-two']) {
       await client.create(QUORUMNODES, node(name, { role: 'Member', signerRef: { name: 'ink' } }));
@@ -375,7 +379,7 @@ describe('a signer whose database is on the volume of a node', () => {
   });
 });
 
-describe('a second run', () => {
+describe('a restarted operator', () => {
   it('writes nothing', async () => {
     await quiet();
     await operator.stop();

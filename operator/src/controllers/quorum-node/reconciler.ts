@@ -48,12 +48,12 @@ import { nextLookAtSeat, Seat } from './seat.ts';
 import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
 import { TesseraHold } from './tessera-hold.ts';
 
-/** Seconds until a node is looked at again although nothing was told about it. */
+/** Requeue delays by state, in seconds. */
 const LOOK_AGAIN = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
-/** A pod younger than this, in milliseconds, is starting. */
+/** Age up to which a pod counts as starting. */
 const STARTING_MS = 120_000;
 
-/** Why a node that takes data over does not start yet. */
+/** Reasons for which a node that adopts data has not started yet. */
 const DATA_REASONS: ReadonlySet<string> = new Set([
   reasons.DataUnderProof,
   reasons.DataInUse,
@@ -62,10 +62,12 @@ const DATA_REASONS: ReadonlySet<string> = new Set([
   reasons.NodeKeyNotReady,
 ]);
 
-/** Annotation of a pod that is written to make the kubelet bring its mounted peer lists up to date at once. */
+/** Pod annotation that is updated to make the kubelet refresh the mounted peer lists immediately. */
 const PEERS_ANNOTATION = 'quorum-operator.io/peers';
 
-/** One node's way from what is declared to what runs: gather, decide, apply, restart when its turn has come, say how it stands. */
+/**
+ * Reconciles one node: gathers inputs, decides, applies children, restarts the pod in its turn and writes the status.
+ */
 export class QuorumNodeReconciler {
   readonly #deps: ControllerDeps;
   readonly #doors: DoorWatch;
@@ -109,7 +111,7 @@ export class QuorumNodeReconciler {
   async #reconcile(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
     const key = keyOf(node);
     const id = keyString(key);
-    // Children go with the garbage collector once the node is voted out; keys and volumes stay.
+    // Children are garbage-collected once the node is voted out. Keys and volumes remain.
     if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
     if (node.spec.suspend) {
       this.#hold.suspend(key);
@@ -167,7 +169,10 @@ export class QuorumNodeReconciler {
     return decision ?? { kind: 'wait', message: 'a rollout step was rejected.' };
   }
 
-  /** A validator may wait long for its votes. Until then the chain counts on it, also when it was stopped for a copy, and nobody waits for its restart. */
+  /**
+   * Runs the removal of a deleted node. The vote can take long and the chain needs the validator until then, so restart
+   * it if it was stopped for a copy, and release its rollout lock.
+   */
   async #remove(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
     const outcome = await this.#deletion.reconcile(node, log);
     if (outcome.kind !== 'requeue') return outcome;
@@ -187,7 +192,7 @@ export class QuorumNodeReconciler {
     return outcome;
   }
 
-  /** A node that was stopped for a copy of its data is started again, also when something keeps its template from being applied. */
+  /** Scales a node that was stopped for a copy back to one pod, even if its template cannot be applied. */
   async #wake(statefulSet: KubeObject | undefined): Promise<void> {
     if (statefulSet?.spec?.replicas !== 0) return;
     const { name, namespace } = statefulSet.metadata;
@@ -235,7 +240,9 @@ export class QuorumNodeReconciler {
     return { observation, findings, renewSeconds };
   }
 
-  /** The kubelet looks at mounted ConfigMaps once a minute, and at once when its pod changes. */
+  /**
+   * Annotates the pod. The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes.
+   */
   async #showPeers(observation: NodeObservation, log: Logger): Promise<void> {
     const { pod, directory } = observation;
     const { name, namespace } = pod!.metadata;
@@ -247,7 +254,7 @@ export class QuorumNodeReconciler {
     }
   }
 
-  /** Asks the door of a pod whose sidecar runs. */
+  /** Queries the node's gateway, if its container is running. */
   async #readDoor(node: QuorumNode, maxAgeMs?: number): Promise<DoorReading | undefined> {
     const { name, namespace } = node.metadata;
     const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
@@ -269,7 +276,7 @@ export class QuorumNodeReconciler {
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
-  /** A restart is decided by what the network is now, not by what it was at the last look. */
+  /** Refreshes the gateway reading if a restart is possible, so that the decision does not use a cached state. */
   async #lookAgainBeforeRestart(observation: NodeObservation): Promise<NodeObservation> {
     const { node, pod, statefulSet, cordoned } = observation;
     if (!pod || !statefulSet) return observation;
@@ -279,7 +286,7 @@ export class QuorumNodeReconciler {
     return { ...observation, door: await this.#readDoor(node, 0) };
   }
 
-  /** Status and events, written when they say something new. */
+  /** Writes the status and emits events for what changed. */
   async #tell(
     observation: NodeObservation,
     { result, serves }: { readonly result: Verdict; readonly serves: Verdict },
@@ -294,7 +301,7 @@ export class QuorumNodeReconciler {
     const shown = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
     const reason = result.reason ?? reasons.Serving;
     const news = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
-    // That a first pod is made, Kubernetes tells in events of its own.
+    // Kubernetes emits its own events for the creation of the first pod.
     if (shown && news && !(before === undefined && reason === reasons.PodStarting)) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(node, { type, reason, message: result.message });
@@ -323,13 +330,13 @@ export class QuorumNodeReconciler {
 
   #next(observation: NodeObservation, findings: readonly Finding[], result: Verdict, renewSeconds: number): Outcome {
     if (findings.some(({ reason }) => reason === reasons.JwksNotFound || reason === reasons.JwksInvalid)) {
-      // Users' ConfigMaps are not watched: reading all of them would need rights over all of them.
+      // Poll, because watching users' ConfigMaps would need permission to read all of them.
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
     }
-    // The Job's pod is nobody's child by label, and the Job of a refusal goes after a minute, to look again.
+    // Poll, because the adoption Job's pod lacks the node's labels, and a refusing Job is recreated after a minute.
     if (findings.some(({ reason }) => DATA_REASONS.has(reason)))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
-    // A key that comes back from a backup may come without our labels, so no watch tells of it.
+    // Poll, because a key restored from a backup may lack the operator's labels and trigger no watch.
     if (findings.some(({ reason }) => reason === reasons.KeyLost || reason === reasons.KeyInvalid))
       return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };

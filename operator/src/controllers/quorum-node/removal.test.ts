@@ -35,25 +35,29 @@ const input = (change: Partial<RemovalInput> = {}): RemovalInput => ({
 
 describe('a deleted validator', () => {
   it.each<[string, Partial<RemovalInput>, object]>([
-    ['whose Consortium is gone goes at once', { consortiumLives: false }, { kind: 'release', warning: false }],
-    ['that never ran goes at once', { ran: false }, { kind: 'release', reason: 'RemovalWithoutVote' }],
     [
-      'goes without a vote where that was said, with a warning',
+      'is released immediately when its Consortium is gone',
+      { consortiumLives: false },
+      { kind: 'release', warning: false },
+    ],
+    ['is released immediately when it never ran', { ran: false }, { kind: 'release', reason: 'RemovalWithoutVote' }],
+    [
+      'is released with a warning when removal without a vote is forced',
       { confirmation: 'without-vote', ballot: undefined },
       { kind: 'release', reason: 'RemovedWithoutVote', warning: true },
     ],
     [
-      'that is out, with no proposal left, goes',
+      'is released once it is voted out and no proposals remain',
       { ballot: { kind: 'done', set: set.slice(0, 3) } },
       { kind: 'release', reason: 'VotedOut', message: expect.stringContaining('3 validators') },
     ],
     [
-      'stays until all proposals are taken back',
+      'waits until all proposals are discarded',
       { ballot: { kind: 'settle', set, discard: [] } },
       { kind: 'wait', reason: 'VotingOut' },
     ],
     [
-      'stays while the vote is under way, with its progress',
+      'waits during the vote and reports its progress',
       { ballot: vote(['0xa', '0xb', '0xc']) },
       {
         kind: 'wait',
@@ -61,13 +65,21 @@ describe('a deleted validator', () => {
         message: expect.stringMatching(/3 votes \(alpha, bravo, charlie\), 3 .* delta\b/),
       },
     ],
-    ['stays while votes are missing', { ballot: vote(['0xa']) }, { kind: 'wait', reason: 'VotesMissing' }],
-    ['stays while nobody answers', { ballot: { kind: 'unknown' } }, { kind: 'wait', reason: 'VotersUnreachable' }],
-    ['waits for another removal here', { lockedOut: true }, { kind: 'wait', reason: 'RemovalWaiting' }],
-    ['waits for another removal', { ballot: blocked('other-removal') }, { kind: 'wait', reason: 'RemovalWaiting' }],
-    ['waits where the rest could not seal', { ballot: blocked('would-halt') }, { reason: 'RemovalWouldHalt' }],
+    ['waits while votes are missing', { ballot: vote(['0xa']) }, { kind: 'wait', reason: 'VotesMissing' }],
+    ['waits while no voter responds', { ballot: { kind: 'unknown' } }, { kind: 'wait', reason: 'VotersUnreachable' }],
+    ['waits while another removal holds the lock', { lockedOut: true }, { kind: 'wait', reason: 'RemovalWaiting' }],
     [
-      'needs a word below four',
+      'waits while validators vote on another removal',
+      { ballot: blocked('other-removal') },
+      { kind: 'wait', reason: 'RemovalWaiting' },
+    ],
+    [
+      'waits when the remaining validators could not seal',
+      { ballot: blocked('would-halt') },
+      { reason: 'RemovalWouldHalt' },
+    ],
+    [
+      'needs confirmation when fewer than four validators would remain',
       { ballot: blocked('below-four') },
       { kind: 'stalled', reason: 'RemovalNeedsConfirmation' },
     ],
@@ -75,7 +87,7 @@ describe('a deleted validator', () => {
     expect(removal(input(change))).toMatchObject(expected);
   });
 
-  it('says the line to type', () => {
+  it('reports the kubectl command that confirms or forces the removal', () => {
     expect(removal(input({ ballot: blocked('below-four') })).message).toContain(
       'kubectl annotate quorumnode delta-validator -n demo-delta quorum-operator.io/confirm-removal=delta-validator',
     );
@@ -85,7 +97,7 @@ describe('a deleted validator', () => {
   });
 });
 
-describe('the word of a person', () => {
+describe('the confirm-removal annotation', () => {
   it.each([
     [undefined, 'none'],
     ['delta-validator', 'below-four'],

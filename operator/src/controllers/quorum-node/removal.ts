@@ -2,13 +2,15 @@ import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { type Decision, SMALLEST_TOLERANT_SET } from '../../domain/voting/decide.ts';
 import { progressText } from '../../domain/voting/words.ts';
 
-/** A person's word about a removal: the node's name permits a set below four, `force` a removal without a vote. */
+/**
+ * Annotation that confirms a removal. The node's name allows a set below four validators, and `force` skips the vote.
+ */
 export const CONFIRM_REMOVAL_ANNOTATION = 'quorum-operator.io/confirm-removal';
 const FORCE = 'force';
 
 export type Confirmation = 'none' | 'below-four' | 'without-vote';
 
-/** What the annotation says about this node; another node's name says nothing. */
+/** Parses the node's confirm-removal annotation. Another node's name counts as no confirmation. */
 export function confirmationOf(node: {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
 }): Confirmation {
@@ -20,26 +22,26 @@ export function confirmationOf(node: {
 export interface RemovalInput {
   readonly name: string;
   readonly namespace: string;
-  /** The Consortium exists and is not being deleted. */
+  /** Whether the Consortium exists and is not being deleted. */
   readonly consortiumLives: boolean;
-  /** The node was seen running, so the chain may count on it. */
+  /** Whether the node has ever run, so that the chain may depend on it. */
   readonly ran: boolean;
   readonly confirmation: Confirmation;
-  /** What the validators said; absent when they were not asked. */
+  /** State of the vote. Absent if the validators were not queried. */
   readonly ballot?: Decision | undefined;
-  /** Another node of the consortium that is being voted out by this process. */
+  /** Whether another removal in this consortium holds the lock. */
   readonly lockedOut: boolean;
-  /** Organization of each known validator by lower-case address. */
+  /** Organization of each known validator, by lowercase address. */
   readonly organizations: ReadonlyMap<string, string>;
 }
 
 export type Removal =
-  /** The resource may go. */
+  /** The finalizer may be removed. */
   | { readonly kind: 'release'; readonly reason: Reason; readonly message: string; readonly warning: boolean }
-  /** `stalled`: only a person can help. */
+  /** `stalled` needs user action. */
   | { readonly kind: 'wait' | 'stalled'; readonly reason: Reason; readonly message: string };
 
-/** What is known without asking anybody; undefined: ask the validators. */
+/** Decides the removals that need no vote. Returns undefined if the validators must vote. */
 export function removalUnasked(
   input: Pick<RemovalInput, 'consortiumLives' | 'ran' | 'confirmation'>,
 ): Extract<Removal, { kind: 'release' }> | undefined {
@@ -66,7 +68,7 @@ export function removalUnasked(
   return undefined;
 }
 
-/** Whether a deleted validator may go, and if not yet, what it waits for. */
+/** Decides whether a deleted validator may be released, or what it waits for. */
 export function removal(input: RemovalInput): Removal {
   const { ballot } = input;
   const without = removalUnasked(input);

@@ -23,26 +23,30 @@ function serving(change: {
   return observeServing({ node, consortium }, { isValidator: seated });
 }
 
-describe('what is asked of the chain', () => {
+describe('the voting goal', () => {
   it.each<[string, Parameters<typeof serving>[0], string | undefined]>([
-    ['nothing for a validator that is one', { seated: true }, undefined],
-    ['a seat for a declared validator', { seated: false }, 'in'],
-    ['to clean up after a vote, also after a restart of the operator', { seated: true, reason: 'VotingIn' }, 'in'],
+    ['is none for a validator in the set', { seated: true }, undefined],
+    ['is to vote in a declared validator', { seated: false }, 'in'],
+    ['is kept after joining until the proposals are discarded', { seated: true, reason: 'VotingIn' }, 'in'],
     [
-      'to take back a vote when the declaration is gone',
+      'is to withdraw when the validator is removed from the spec during the vote',
       { seated: false, reason: 'VotingIn', declared: false },
       'withdrawn',
     ],
-    ['to clean up after a word that came', { seated: true, reason: 'JoiningNeedsConfirmation' }, 'in'],
-    ['nothing for a validator that is not declared', { seated: false, declared: false }, undefined],
-    ['nothing for a member', { seated: false, role: 'Member' }, undefined],
-    ['nothing before its address is known', { seated: false, address: false }, undefined],
+    [
+      'is kept after a confirmed join until the proposals are discarded',
+      { seated: true, reason: 'JoiningNeedsConfirmation' },
+      'in',
+    ],
+    ['is none for an undeclared validator', { seated: false, declared: false }, undefined],
+    ['is none for a member', { seated: false, role: 'Member' }, undefined],
+    ['is none until the address is known', { seated: false, address: false }, undefined],
   ])('%s', (_, change, expected) => {
     expect(seatGoal(serving(change))).toBe(expected);
   });
 });
 
-describe('how it stands', () => {
+describe('the verdict during a vote', () => {
   const organizations = new Map([['0xa', 'alpha']]);
   const node = quorumNode();
   const vote = (given: string[]): Decision => ({
@@ -53,11 +57,11 @@ describe('how it stands', () => {
     progress: { needed: 2, given, missing: ['0xb'] },
   });
 
-  it('is nothing to speak of when it is done', () => {
+  it('is absent once the vote is done', () => {
     expect(seatVerdict({ kind: 'done', set: [] }, 'in', organizations, node)).toBeUndefined();
   });
 
-  it('names organizations, and validators that nobody knows by their address', () => {
+  it('names voters by organization, and unknown voters by address', () => {
     expect(seatVerdict(vote(['0xa']), 'in', organizations, node)).toMatchObject({
       kind: 'progressing',
       reason: 'VotesMissing',
@@ -66,13 +70,13 @@ describe('how it stands', () => {
     expect(seatVerdict(vote(['0xa', '0xb']), 'in', organizations, node)).toMatchObject({ reason: 'VotingIn' });
   });
 
-  it('is asked of the validators every few seconds while they vote, and less often while a person is waited for', () => {
+  it('is polled less often while confirmation is needed than during voting', () => {
     const blocked: Decision = { kind: 'blocked', why: 'below-four', set: ['0xa', '0xb'], discard: [] };
     const next = (decision: Decision) => nextLookAtSeat(seatVerdict(decision, 'in', organizations, node)!);
     expect(next(blocked)).toBeGreaterThan(next(vote(['0xa', '0xb'])));
   });
 
-  it('waits for a person where the chain would have fewer than four validators, and says by which command', () => {
+  it('asks for confirmation with a kubectl command when the set would have fewer than four validators', () => {
     const blocked: Decision = { kind: 'blocked', why: 'below-four', set: ['0xa', '0xb'], discard: [] };
     const { name, namespace } = node.metadata;
     expect(seatVerdict(blocked, 'in', organizations, node)).toMatchObject({

@@ -14,12 +14,14 @@ import { getCondition, type Verdict } from '../../runtime/conditions.ts';
 import { organizationsByAddress } from './deletion.ts';
 import { isDeclaredValidator, type NodeObservation } from './observation.ts';
 
-/** Seconds until it is looked at again how the votes stand. A person's word comes with a change of the node, which is seen at once. */
+/**
+ * Returns the requeue delay during a vote, in seconds. A confirmation changes the node and triggers a reconcile anyway.
+ */
 export function nextLookAtSeat({ kind }: Verdict): number {
   return kind === 'stalled' ? 15 : 3;
 }
 
-/** Reasons of a node whose vote is under way; they tell the next process that there are proposals to take back. */
+/** Ready reasons of a vote in progress. They show a restarted operator that there are proposals to discard. */
 const UNDER_WAY: readonly string[] = [
   reasons.VotingIn,
   reasons.VotesMissing,
@@ -27,10 +29,7 @@ const UNDER_WAY: readonly string[] = [
   reasons.JoiningNeedsConfirmation,
 ];
 
-/**
- * What the declaration asks of the chain for a node that serves.
- * @returns undefined when nothing is to be voted about.
- */
+/** Returns the vote needed to match the spec for a serving node, or undefined if there is none. */
 export function seatGoal(
   observation: Pick<NodeObservation, 'node' | 'consortium' | 'door'>,
 ): Ballot['goal'] | undefined {
@@ -44,7 +43,7 @@ export function seatGoal(
   return underWay ? 'withdrawn' : undefined;
 }
 
-/** How it stands with the vote, for the node's Ready condition; undefined once there is nothing left to do. */
+/** Converts the state of a vote to the node's Ready verdict. Returns undefined once the vote is done. */
 export function seatVerdict(
   decision: Decision,
   goal: Ballot['goal'],
@@ -75,7 +74,7 @@ export function seatVerdict(
       );
 }
 
-/** Votes a declared validator in that the chain does not count yet. Joining takes nothing from anybody, so no lock is needed. */
+/** Votes a declared validator into the validator set. Joining removes no validator, so it needs no lock. */
 export class Seat {
   readonly #deps: ControllerDeps;
 
@@ -83,7 +82,7 @@ export class Seat {
     this.#deps = deps;
   }
 
-  /** @param observation of a node that serves: it is connected, and has recent blocks. */
+  /** Takes one voting step for a serving node, which has peers and recent blocks. */
   async claim({ node, consortium, door }: NodeObservation, log: Logger): Promise<Verdict | undefined> {
     const goal = seatGoal({ node, consortium, door });
     const subject = node.status?.address;

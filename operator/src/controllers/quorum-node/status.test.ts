@@ -32,35 +32,35 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
   ['starts', starting({ pod: pod({ ready: false }) }), none, 'progressing', 'PodStarting'],
   ['is stopping', observeServing({ pod: pod({ deleting: true }) }), none, 'progressing', 'RolloutUnderway'],
   [
-    'fails again and again',
+    'is in a crash loop',
     starting({ pod: pod({ ready: false, geth: waiting('CrashLoopBackOff') }) }),
     none,
     'failing',
     'ContainerFailing',
   ],
+  ['has lost Tessera', starting({ pod: pod({ ready: false, geth: lost }) }), none, 'failing', 'TransactionManagerLost'],
   [
-    'lost its transaction manager',
-    starting({ pod: pod({ ready: false, geth: lost }) }),
-    none,
-    'failing',
-    'TransactionManagerLost',
-  ],
-  [
-    'has a silent door',
+    'has an unreachable gateway',
     starting({ pod: pod(), door: { at: NOW, error: 'no route' } }),
     none,
     'progressing',
     'DoorUnreachable',
   ],
   [
-    'has a silent geth',
+    'has an unreachable geth',
     observeServing({}, { reachable: false, upstreamError: 'refused' }),
     none,
     'progressing',
     'NodeUnreachable',
   ],
   ['has no peers', observeServing({}, { peers: 0 }), none, 'progressing', 'NoPeers'],
-  ['has old blocks', observeServing({}, { blockTime: NOW.getTime() / 1000 - 60 }), none, 'progressing', 'BlocksStale'],
+  [
+    'has no recent block',
+    observeServing({}, { blockTime: NOW.getTime() / 1000 - 60 }),
+    none,
+    'progressing',
+    'BlocksStale',
+  ],
   [
     'waits for its restart',
     observeServing(),
@@ -70,7 +70,7 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
   ],
   ['waits for its genesis', observe({ genesis: undefined }), none, 'progressing', 'GenesisNotReady'],
   [
-    'cannot go on',
+    'names an unknown organization',
     observeServing({ node: quorumNode({ organization: 'zulu' }) }),
     none,
     'stalled',
@@ -78,23 +78,23 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
   ],
 ];
 
-describe('a node that', () => {
-  it.each(cases)('%s', (_, observation, rollout, kind, reason) => {
+describe('the Ready verdict', () => {
+  it.each(cases)('has the expected kind and reason for a node that %s', (_, observation, rollout, kind, reason) => {
     expect(judge(observation, rollout)).toMatchObject({ kind, reason });
   });
 });
 
-describe('a block counts as fresh', () => {
+describe('block freshness with a 2 s period and a 3 s round timeout', () => {
   it.each([
     [11, 'ready'],
     [13, 'progressing'],
-  ])('at an age of %i s, period 2 s, round time-out 3 s: %s', (age, kind) => {
+  ])('at a block age of %i s the node is %s', (age, kind) => {
     expect(judge(observeServing({}, { blockTime: NOW.getTime() / 1000 - age })).kind).toBe(kind);
   });
 });
 
 describe('status', () => {
-  it('says what the node is', () => {
+  it("reports the node's peers, last block, image, version and enode", () => {
     expect(tell(observeServing())).toMatchObject({
       observedGeneration: 1,
       peers: 3,
@@ -129,7 +129,7 @@ describe('status', () => {
     );
   });
 
-  it('tells of a roll-out that is over also while the node waits for its seat, or others would wait for it for ever', () => {
+  it('reports a completed rollout while the node waits to be voted in, so that other nodes proceed', () => {
     const failed = { template: 't', images: 'i' };
     const rollout = { phase: 'Failed' as const, since: '2026-03-01T11:00:00Z', message: 'It was late.', failed };
     const observation = observeServing({ node: { ...quorumNode(), status: { rollout } as QuorumNodeStatus } });
@@ -164,20 +164,20 @@ describe('status', () => {
     expect(later(30, tell(observeServing()), { peers: 0 }).lastBlock?.number).toBe(1030);
   });
 
-  it('tells exactly how far a node is that has no recent block', () => {
+  it('updates the last block immediately while the node is catching up', () => {
     const behind = (block: number) => ({ blockNumber: 1000 + block, blockTime: NOW.getTime() / 1000 + block });
     const catchingUp = later(300, tell(observeServing()), behind(10));
     expect(later(305, catchingUp, behind(20)).lastBlock?.number).toBe(1020);
   });
 
-  it('is Unknown where nothing was observed any more, and keeps what was known', () => {
+  it('turns conditions Unknown and keeps the last values when the gateway is unreachable', () => {
     const first = tell(observeServing());
     const next = tell(observeServing({ node: { ...quorumNode(), status: first }, door: { at: NOW, error: 'gone' } }));
     expect(condition(next, 'Sealing')?.status).toBe('Unknown');
     expect(next).toMatchObject({ peers: 3, clientVersion: first.clientVersion });
   });
 
-  it('keeps the address of a lost key, by which the loss is known', () => {
+  it('keeps the address of a lost key and reports KeyLost', () => {
     const known = tell(observeServing());
     const after = tell(observeServing({ node: { ...quorumNode(), status: known }, identity: undefined }));
     expect(after.address).toBe(known.address);
@@ -186,7 +186,7 @@ describe('status', () => {
 });
 
 describe('a suspended node', () => {
-  it('is not Ready, says why, and keeps what is known of it', () => {
+  it('is not Ready with reason Suspended, and keeps its address and enode', () => {
     const before = tell(observeServing());
     const node = { ...quorumNode({ suspend: true }, { generation: 2 }), status: before };
     const suspended = suspendedStatus(node, NOW);
@@ -246,14 +246,14 @@ describe('a crash loop', () => {
     expect(judge(crashing('geth', running, { lastState: { terminated } })).message).toMatch(expected);
   });
 
-  it('is not claimed after a single exit, whose error is reported all the same', () => {
+  it('is not reported after a single exit, though the error is', () => {
     expect(judge(crashing('geth', running, { restartCount: 1 }))).toMatchObject({
       reason: 'PodStarting',
       message: expect.stringMatching(/restarting.*code 1: Fatal/),
     });
   });
 
-  it('is not blamed once the container answers, or the pod has served since', () => {
+  it('is not reported once the container responds or the pod has been ready since', () => {
     expect(judge(crashing('door', running)).reason).toBe('NodeUnreachable');
     const later = crashing('geth', running);
     later.pod!.status.conditions[0].lastTransitionTime = '2026-03-01T13:00:00Z';

@@ -20,10 +20,10 @@ import type { NodeObservation } from './observation.ts';
 import { rolloutRecord } from './rollout/record.ts';
 import { startedAt } from './rollout/stops.ts';
 
-/** Seconds between two rewrites of the last block: status is no place for fast values, metrics are. */
+/** Minimum interval between updates of `status.lastBlock`. Fast-changing values belong in metrics. */
 export const LAST_BLOCK_SECONDS = 60;
 
-/** Exit code of geth when its transaction manager is away. */
+/** geth's exit code when Tessera is unreachable. */
 const TRANSACTION_MANAGER_LOST = 112;
 
 export const SUSPENDED: Verdict = {
@@ -32,13 +32,13 @@ export const SUSPENDED: Verdict = {
   message: 'Reconciliation is paused because spec.suspend is true. The node keeps running. Remove the field to resume.',
 };
 
-/** The status of a node that nobody looks at: all that was recorded, and Ready=False with the word of why. */
+/** Builds the status of a suspended node: the previous fields, and Ready=False with reason Suspended. */
 export function suspendedStatus(node: QuorumNode, now: Date): QuorumNodeStatus {
   const previous = { ...node.status, conditions: (node.status?.conditions ?? []) as Condition[] };
   return { ...node.status, ...readyFrom(previous, SUSPENDED, node.metadata.generation ?? 0, now) };
 }
 
-/** How it stands with the node, in the terms of kstatus. */
+/** Computes the node's Ready verdict, following kstatus conventions. */
 export function verdict(observation: NodeObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
   const first = headline(findings);
   if (first) {
@@ -55,7 +55,7 @@ export function verdict(observation: NodeObservation, findings: readonly Finding
     const message = `geth is stopped until TesseraNode ${observation.heldFor.name} has restarted, because it exits when Tessera is unavailable.`;
     return progressing(reasons.TesseraNotReady, message);
   }
-  // Of geth's connections only the one to Tessera is made by name.
+  // geth needs DNS only to reach Tessera.
   const pod = podVerdict(observation);
   const needsDns = observation.node.spec.tesseraRef !== undefined && pod?.kind === 'failing';
   return (
@@ -126,7 +126,7 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
     const limit = consortium ? freshBlockLimit(consortium, status.blockNumber) : 0;
     return progressing(
       reasons.BlocksStale,
-      // No age here: a message that changes with each look would be a write each time.
+      // Leave the block's age out, or the message would change and cause a write on every reconcile.
       `The latest block, ${status.blockNumber ?? 'none'}, is older than ${limit} s. Either the network is not producing blocks or this node is not syncing.`,
     );
   }
@@ -147,7 +147,7 @@ function doorVerdict(observation: NodeObservation): Verdict | undefined {
   return undefined;
 }
 
-/** A node that waits for its turn still serves; Ready says that it is also what was asked for. */
+/** A node that waits for its restart still serves, but is not Ready because it does not match its spec. */
 function rolloutVerdict(rollout: Rollout): Verdict | undefined {
   if (rollout.kind === 'wait' && rollout.drain) return undefined;
   if (rollout.kind === 'wait' && rollout.paused)
@@ -173,9 +173,9 @@ function serving({ node, door }: NodeObservation): Verdict {
 }
 
 /**
- * The whole status of the node.
- * @param serves how it stands but for its seat among the validators: one that waits for that, maybe for long, has its roll-out behind it all the same
- * @param rejected the API server rejected a write for the node
+ * Builds the status of a node.
+ * @param serves the verdict without the vote, so that a node waiting to be voted in still completes its rollout
+ * @param rejected whether the API server rejected a write for the node
  */
 export function status(
   observation: NodeObservation,
@@ -211,7 +211,7 @@ export function status(
     ...(previous?.checklist ? { checklist: previous.checklist } : {}),
     ...certificateStatuses(observation.certificates, previous?.certificates),
     ...defined({
-      // A key that is lost keeps its address here: that is how the loss is known.
+      // Keep the recorded address, which is how a lost key is detected.
       address: previous?.address ?? identity?.address,
       nodeId: identity?.publicKey ?? previous?.nodeId,
       enode: identity && address ? enodeUrl(identity.publicKey, address) : previous?.enode,
@@ -234,18 +234,20 @@ export function status(
   };
 }
 
-/** A proof is dropped while the data is checked again, against a corrected genesis. */
+/** Builds `status.adoption`. It is dropped while the data is validated again against a corrected genesis. */
 function adoptionRecord({ node, adoption }: NodeObservation): QuorumNodeStatus['adoption'] {
   if (!adoption) return node.status?.adoption;
   return adoption.kind === 'fits' ? adoption.record : undefined;
 }
 
-/** As the node reported it; what it reported before stands until it is asked again, and falls when it runs with something else. */
+/** Keeps the recorded hash until geth's configuration is checked again. It is cleared if the configuration differs. */
 function configHash({ node, integrity }: NodeObservation): string | undefined {
   return integrity?.differences === undefined ? node.status?.configHash : integrity.configHash;
 }
 
-/** Nothing while nobody could look at them yet: the node's namespace is not prepared. */
+/**
+ * Builds condition CertificatesValid. It is absent until the namespace is prepared and the certificates are checked.
+ */
 function certificateCondition({ node, certificates, certificateProblem }: NodeObservation, now: Date): Domain[] {
   const known = node.status?.certificates;
   if (!certificates && !certificateProblem && !known) return [];
@@ -253,8 +255,8 @@ function certificateCondition({ node, certificates, certificateProblem }: NodeOb
 }
 
 /**
- * The last block seen; the one of before while blocks arrive, that one is younger than a minute and readiness did not change. Of a node that catches up, or
- * stands still, a person compares the number with that of others.
+ * Builds `status.lastBlock`. While blocks arrive, it is updated once a minute or when readiness changes. For a syncing
+ * or halted node it is always current, so that users can compare heights.
  */
 function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStatus['lastBlock'] {
   const { node, door } = observation;
@@ -267,7 +269,7 @@ function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStat
   return { number: seen.blockNumber, time: new Date(seen.blockTime * 1000).toISOString().replace('.000Z', 'Z') };
 }
 
-/** Condition DataAdopted, of a node that takes data over. */
+/** Builds condition DataAdopted for a node with `spec.adopt`. */
 function dataCondition({ adoption }: NodeObservation): Domain[] {
   if (!adoption) return [];
   const type = 'DataAdopted';

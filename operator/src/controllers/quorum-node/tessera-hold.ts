@@ -19,13 +19,14 @@ import { managerIn } from './transaction-manager.ts';
 type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 
 /**
- * Keeps geth stopped during a planned outage of its Tessera (ADR 0043). The pod is deleted, and its successor waits for HOLD_FILE to go.
- * Scaling to zero would free the Kubernetes node for other pods, and stop the gateway that may have to decrypt Tessera's keys.
+ * Keeps geth stopped during a planned outage of its Tessera (ADR 0043). The pod is deleted, and its replacement waits
+ * until HOLD_FILE is removed. Scaling to zero would free the Kubernetes node for other pods, and stop the gateway that
+ * may have to decrypt Tessera's keys.
  */
 export class TesseraHold {
   readonly #deps: HoldDeps;
   readonly #outages: TesseraOutages;
-  /** Uid of the pod that each node had when its hold was first seen. That pod may have passed the wait. */
+  /** UID of each node's pod when its hold was first observed. That pod may already be past the wait. */
   readonly #unheldPods = new Map<string, string | undefined>();
 
   constructor(deps: HoldDeps, outages: TesseraOutages) {
@@ -42,7 +43,7 @@ export class TesseraHold {
     this.#outages.setObjection(node, 'its spec.suspend is true');
   }
 
-  /** @returns the Tessera that geth is to wait for */
+  /** @returns the Tessera that geth must wait for, if any */
   decide(observation: NodeObservation, findings: readonly Finding[]): TransactionManager | undefined {
     const { node, pod, statefulSet } = observation;
     const tessera = managerIn(pod ?? statefulSet?.spec?.template, observation);
@@ -84,7 +85,7 @@ export class TesseraHold {
   }
 }
 
-/** Why the pod must not be replaced: the user forbids it, or its successor would not start or would not wait. */
+/** Explains why the pod must not be replaced: the user forbids it, or its replacement would not start or not wait. */
 function objectionToStop(observation: NodeObservation, [finding]: readonly Finding[]): string | undefined {
   const { node, consortium, statefulSet } = observation;
   const paused = pausedBy(node, consortium?.spec.rollout?.paused ? consortium.metadata.name : undefined);

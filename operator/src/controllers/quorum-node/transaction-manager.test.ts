@@ -12,14 +12,14 @@ import { accessOf } from './plan.ts';
 import { certificateSecretOf } from './transaction-manager.ts';
 
 const namespace = 'demo-alpha';
-/** Secrets with the node's certificates for its two managers. */
+/** Names of the Secrets with the node's client certificates for its two Tesseras. */
 const [FIRST, NEXT] = ['alpha-member-ptm-tls', `alpha-member-ptm-${shortHash(namespace, 'new')}-tls`];
 const made = (manager: string, where = namespace, secretName = manager === 'new' ? NEXT : FIRST) => ({
   containers: [{ name: 'geth', args: ['--ptm.url', `https://${manager}.${where}.svc:9101`] }],
   volumes: [{ name: 'ptm-tls', secret: { secretName } }],
 });
 
-/** A member that is to change from manager `old` to `new`. */
+/** Observes a member that switches from Tessera `old` to `new`. */
 function changing(template: string, running: string): NodeObservation {
   return observe({
     node: quorumNode({ role: 'Member', tesseraRef: { name: 'new' } }, { name: 'alpha-member' }),
@@ -31,17 +31,17 @@ function changing(template: string, running: string): NodeObservation {
 it.each([
   ['while it waits for the new one', changing('old', 'old'), ['new', 'old']],
   ['until its pod is replaced', changing('new', 'old'), ['new', 'old']],
-  ['and no longer', changing('new', 'new'), ['new']],
-])('a node reaches its transaction manager of before %s', (_, observation, names) => {
+  ['only until then', changing('new', 'new'), ['new']],
+])('a node may reach its previous Tessera %s', (_, observation, names) => {
   expect(accessOf(observation).managers).toEqual(names.map((name) => ({ name, namespace })));
 });
 
-it('a manager of another organization is none of the node, whoever wrote it into its pod', () => {
+it("ignores another organization's Tessera in the node's pod spec", () => {
   const observation = { ...changing('new', 'new'), pod: { ...pod(), spec: made('foreign', 'demo-bravo') } };
   expect(accessOf(observation).managers).toEqual([{ name: 'new', namespace }]);
 });
 
-/** The Secrets of a namespace with these managers. */
+/** Fakes the Secrets of a namespace that has the named Tesseras. */
 async function secretsOf(...managers: string[]) {
   const secrets = new Map<string, KubeObject>();
   const authorities = new Map<string, string>();
@@ -69,7 +69,7 @@ async function secretsOf(...managers: string[]) {
       isFollowing: () => true,
     },
   } as unknown as ControllerDeps;
-  /** The node's certificates for managers: by name of Secret, who takes it. */
+  /** Maps each client certificate Secret to the Tessera that accepts it. */
   const takenBy = () =>
     Object.fromEntries(
       [...secrets]
@@ -82,7 +82,7 @@ async function secretsOf(...managers: string[]) {
   return { deps, secrets, takenBy };
 }
 
-it('a pod has a certificate that its transaction manager takes until it is replaced, and the next pod has another one', async () => {
+it('keeps the certificate for the previous Tessera until the pod is replaced, and issues another for the next pod', async () => {
   const { deps, takenBy } = await secretsOf('old', 'new');
   const look = async (observation: NodeObservation, keepsTemplate = false) => {
     await ensureCertificates(deps, observation, keepsTemplate);
@@ -90,13 +90,13 @@ it('a pod has a certificate that its transaction manager takes until it is repla
     return takenBy();
   };
   expect(await look(changing('old', 'old'), true)).toEqual({ [FIRST]: 'old' });
-  // the new one is Ready, and the template is about to change
+  // The new Tessera is Ready, and the template is about to change.
   expect(await look(changing('old', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
   expect(await look(changing('new', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
   expect(await look(changing('new', 'new'))).toEqual({ [NEXT]: 'new' });
 });
 
-it('a transaction manager that was deleted holds up no change to another one', async () => {
+it('switches to another Tessera even if the previous one was deleted', async () => {
   const { deps, secrets, takenBy } = await secretsOf('old', 'new');
   await ensureCertificates(deps, changing('old', 'old'), true);
   secrets.delete('old-nodes-ca');
@@ -105,16 +105,11 @@ it('a transaction manager that was deleted holds up no change to another one', a
 });
 
 it.each([
-  ['of a node that is made', undefined, undefined, FIRST],
-  [
-    'that an older operator gave it after a change',
-    made('new', namespace, FIRST),
-    made('new', namespace, FIRST),
-    FIRST,
-  ],
-  ['that an older operator is just giving it', made('new', namespace, FIRST), made('old'), FIRST],
-  ['of another manager', made('old'), made('old'), NEXT],
-])('the certificate %s has a name that restarts nobody', (_, template, running, name) => {
+  ['for a new node', undefined, undefined, FIRST],
+  ['after an older operator switched Tessera', made('new', namespace, FIRST), made('new', namespace, FIRST), FIRST],
+  ['while an older operator switches Tessera', made('new', namespace, FIRST), made('old'), FIRST],
+  ['for a second Tessera', made('old'), made('old'), NEXT],
+])('names the certificate Secret so that no extra restart is needed %s', (_, template, running, name) => {
   const observation = {
     ...changing('new', 'new'),
     statefulSet: template && { ...statefulSet('one'), spec: { template: { spec: template } } },

@@ -6,15 +6,15 @@ import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
 
-/** Name and address of the node's TesseraNode. */
+/** Returns the name and Q2T URL of the node's TesseraNode. */
 export function transactionManagerOf(node: QuorumNode): { name: string; url: string } | undefined {
   const manager = managerOf(node);
   return manager && { name: manager.name, url: `https://${manager.name}.${manager.namespace}.svc:${ports.tesseraQ2T}` };
 }
 
 /**
- * The TesseraNode that a pod, or a template, of the node was made with. One of another organization is none, whoever wrote it there: the node
- * would get a certificate that opens its payloads.
+ * Returns the TesseraNode that a pod or template of the node uses. Another organization's Tessera is ignored, because
+ * the node would otherwise get a certificate that reads its payloads.
  */
 export function managerIn(
   made: { readonly spec?: KubeObject['spec'] } | undefined,
@@ -25,12 +25,12 @@ export function managerIn(
   return manager && places.includes(manager.namespace) ? manager : undefined;
 }
 
-/** Those that the node has to reach: the one that it names, and that of before for as long as its pod, or the next one, has that. */
+/** Lists the Tesseras that the node must reach: the one in its spec, and any that its pod or template still uses. */
 export function managersInUse(observation: NodeObservation): TransactionManager[] {
   return distinct([managerOf(observation.node), ...managersMade(observation)]);
 }
 
-/** Those that its pod, and the next one, are made with. */
+/** Lists the Tesseras in the node's pod and template. */
 export function managersMade(observation: NodeObservation): TransactionManager[] {
   return distinct(podsMade(observation).map((made) => managerIn(made, observation)));
 }
@@ -40,14 +40,15 @@ function distinct(managers: readonly (TransactionManager | undefined)[]): Transa
   return all.filter((one, index) => all.findIndex((other) => isSame(one, other)) === index);
 }
 
-/** The template and the pod, as far as there are any. */
+/** Returns the node's template and pod, where they exist. */
 function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): { spec?: KubeObject['spec'] }[] {
   return [statefulSet?.spec?.template, pod].filter((made) => made !== undefined);
 }
 
 /**
- * Secret with the certificate that the node shows to a manager. Each manager lets nodes in by an authority of its own, so each has its own Secret: a pod shows what the
- * manager of before takes until it is replaced. That of the manager that a node began with has a name without hash, and keeps it: another name would be a restart.
+ * Names the Secret with the node's client certificate for a Tessera. Each Tessera has its own client CA and so its own
+ * Secret, which lets a pod use the previous Tessera until it is replaced. The first Tessera's Secret keeps its name
+ * without a hash, because renaming it would restart the pod.
  */
 export function certificateSecretOf(manager: TransactionManager, observation: NodeObservation): string {
   const { node } = observation;

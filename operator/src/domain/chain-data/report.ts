@@ -1,26 +1,29 @@
-/** The report that the script in script.ts leaves as its termination message. */
+/** Parses the report that the script in script.ts writes as its termination message. */
 import { gunzipSync } from 'node:zlib';
 
-/** What a volume was found to hold, as the Job's report says it. */
+/** The adoption Job's findings about a volume. */
 export interface DataReport {
-  /** `read`: data of the declared genesis block; `other`: of another; `used`: a process has it open; `raft`: it has Raft's folders. */
+  /**
+   * `read`: the data has the declared block 0. `other`: it has a different one. `used`: a process has it open. `raft`:
+   * it has Raft directories.
+   */
   readonly state: 'read' | 'other' | 'empty' | 'used' | 'unreadable' | 'invalid' | 'raft';
-  /** Hash of block 0 of the declared genesis, and of the data. */
+  /** Hash of block 0 in the declared genesis. `found` is the hash in the data. */
   readonly declared?: string | undefined;
   readonly found?: string | undefined;
-  /** Settings in the data, JSON. */
+  /** Chain configuration stored in the data, as JSON. */
   readonly config?: string | undefined;
-  /** Set when `config` was too large with its transitions: whether they are those of the declared genesis. */
+  /** Whether the transitions match the declared ones. Set only if they were too large to include in `config`. */
   readonly transitions?: 'declared' | 'other' | undefined;
   readonly head?: number | undefined;
-  /** The data folder switches to permissions by contract. */
+  /** Whether the data directory enables contract-based permissioning. */
   readonly contractPermissions?: boolean | undefined;
   readonly words?: string | undefined;
 }
 
 const STATES = new Set(['read', 'other', 'empty', 'used', 'unreadable', 'invalid', 'raft']);
 
-/** Reads the Job's report. @returns undefined when it is none: the container ended before it had one. */
+/** Parses the Job's report. Returns undefined if the container exited before it wrote a state. */
 export function parseReport(text: string): DataReport | undefined {
   const fields = new Map(
     text.split('\n').flatMap((line) => {

@@ -12,10 +12,10 @@ it.each([
   ['genesis.json.gz', 'expected', true],
   ['genesis.json', 'replaced', false],
   ['genesis.json.gz', 'replaced', false],
-])('with the %s that was %s, the script reports: %s', (name, text, reports) => {
+])('with a %s that was %s, the script writes a report: %s', (name, text, reports) => {
   const folder = mkdtempSync(join(tmpdir(), 'adoption-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  // Raft data is reported without geth.
+  // The script reports Raft data without running geth.
   mkdirSync(join(folder, 'raft-wal'));
   const [GENESIS, REPORT] = [join(folder, name), join(folder, 'report')];
   writeFileSync(GENESIS, name.endsWith('.gz') ? gzipSync(text) : text);

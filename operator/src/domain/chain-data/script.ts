@@ -1,6 +1,6 @@
-/** Where the script finds things; process-level tests give it other folders. */
+/** Paths in the adoption container. Process-level tests pass other directories. */
 export const adoptionPaths = {
-  /** Folder with the chain data, read-only. */
+  /** Read-only mount of the chain data. */
   data: '/adopt',
   genesis: '/config/genesis/genesis.json',
   scratch: '/tmp',
@@ -9,15 +9,18 @@ export const adoptionPaths = {
 
 const ascii = (text: string) => Buffer.from(text).toString('hex');
 
-/** Hash of the canonical block 0: 'h', eight bytes of number, 'n'. It stays there when old blocks are moved to the freezer. */
+/**
+ * Database key of the canonical hash of block 0: 'h', the 8-byte number, 'n'. It remains when old blocks move to the
+ * freezer.
+ */
 export const HASH_OF_BLOCK_0 = `0x${ascii('h')}${'00'.repeat(8)}${ascii('n')}`;
 const CONFIG_PREFIX = `0x${ascii('ethereum-config-')}`;
-/** Hash of the last block. */
+/** Database key of the head block's hash. */
 export const LAST_BLOCK = `0x${ascii('LastBlock')}`;
-/** Before a hash: the number of that block. */
+/** Key prefix that, followed by a block hash, gives that block's number. */
 export const NUMBER_PREFIX = `0x${ascii('H')}`;
 
-/** Shell function that adds a line to the report. */
+/** Shell function that appends a line to the report. */
 export const SAY = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
 
 /** A termination message holds 4096 bytes. The other lines of a report take less than 300. */

@@ -1,4 +1,4 @@
-/** When the last block of a node counts as recent. */
+/** Limits on the age of a node's last block. */
 
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
@@ -7,11 +7,12 @@ import { endOfRound } from './rounds.ts';
 import { timingInForce } from './timing-in-force.ts';
 
 /**
- * Age in seconds up to which a last block is fresh: three block periods, or an empty period and the next block, and two
- * round changes on top, which is what one validator that is down costs now and then. Where the time-out is shorter than the empty period, rounds change
- * while nobody has a block to propose yet, so these two come later and last longer: with 4 s and 10 s, blocks were up to 50 s apart.
- * @param block the last block; undefined: the slowest settings count
- * @param settings those that geth runs with, where they are known
+ * Returns the age in seconds up to which the last block is fresh: three block periods (or an empty period plus one),
+ * and two round changes, which one dead validator can cause. If the timeout is shorter than the empty period, rounds
+ * already change on an idle chain, so those two rounds come later and last longer. With a 4 s timeout and a 10 s empty
+ * period, blocks were up to 50 s apart.
+ * @param block number of the last block; if undefined, the slowest settings apply
+ * @param settings geth's consensus settings, if known
  */
 export function freshBlockLimit(
   consortium: Pick<Consortium, 'spec' | 'status'>,
@@ -24,7 +25,7 @@ export function freshBlockLimit(
   return Math.max(3 * blockPeriodSeconds, empty + blockPeriodSeconds) + 2 * requestTimeoutSeconds;
 }
 
-/** Age of the last block, seconds, by the clock of the machine that reported it. */
+/** Returns the age of the last block in seconds, by the reporting node's clock. */
 export function blockAge(status: NodeStatus | undefined): number | undefined {
   if (status?.blockTime === undefined) return undefined;
   return Math.max(0, Date.parse(status.time) / 1000 - status.blockTime);

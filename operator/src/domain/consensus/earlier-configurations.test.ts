@@ -15,13 +15,13 @@ it.each([
   ['demo-genesis', []],
   ['demo-genesis-b', ['demo-genesis']],
   ['demo-genesis-a', ['demo-genesis', 'demo-genesis-b']],
-])('before %s nodes were given %j', (given, names) => {
+])('the configurations before %s are %j', (given, names) => {
   expect(earlierConfigurations('demo', given, configMaps)).toEqual(
     names.map((name) => `${sha256Hex(name)}/hash`).sort(),
   );
 });
 
-it('only a gateway that signs is told of them', () => {
+it('only a signing gateway gets the earlier configurations', () => {
   const earlier = { earlierConfigurations: ['sha/hash'] };
   const node = quorumNode({ signerRef: { name: 'alpha-signer' } });
   expect(doorPlanOf(observe({ ...earlier, node, signer: hsmSigner() })).chain.earlier).toEqual(['sha/hash']);

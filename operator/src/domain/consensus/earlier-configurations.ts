@@ -4,14 +4,14 @@ import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /**
- * The configurations that nodes were given before `given`, as `<SHA-256>/<configHash>`. A signer's database is bound to the one that it first ran
- * with, and a transition does not make the chain another one.
+ * Lists the chain configurations that preceded `given`, as `<SHA-256>/<configHash>`. A signer's database is bound to
+ * the configuration that it first ran with, and must still match after a transition.
  * @param configMaps the operator's ConfigMaps in the namespace
  */
 export function earlierConfigurations(consortium: string, given: string, configMaps: readonly KubeObject[]): string[] {
   const first = objectNames.genesis(consortium);
   if (given === first) return [];
-  // A later one exists a moment before nodes are given it, and listing it would restart them twice.
+  // Skip newer ConfigMaps. They exist briefly before nodes get them, and listing them would restart nodes twice.
   const until = configMaps.find(({ metadata }) => metadata.name === given)?.metadata.creationTimestamp ?? '';
   const isEarlier = ({ metadata: { name, creationTimestamp = '' } }: KubeObject): boolean =>
     name === first || (name !== given && name.startsWith(`${first}-`) && creationTimestamp <= until);

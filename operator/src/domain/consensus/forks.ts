@@ -3,10 +3,10 @@ import { memoize } from '@quorum-operator/common/base/memoize.ts';
 import { canonicalJson, type Json, sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { isObject, member, number } from '@quorum-operator/common/ethereum/json-members.ts';
 
-/** Settings that hold from a block on, as the Consortium's status records them. */
+/** A transition: settings that apply from a block on, as recorded in the Consortium's status. */
 export type Fork = Omit<NonNullable<NonNullable<Consortium['status']>['transitions']>[number], 'passed'>;
 
-/** A genesis.json as nodes are given it. */
+/** The genesis.json that nodes receive, including transitions. */
 export interface ChainConfiguration {
   readonly text: string;
   /** SHA-256 of `text`, hex. */
@@ -16,15 +16,15 @@ export interface ChainConfiguration {
 }
 
 /**
- * The genesis with transitions at the end of those that it has: block 0 stays the same, since its hash does not cover `config`.
- * Numbers that JavaScript cannot hold stay as they are written.
- * @param genesis text of a genesis.json that has a `config`
+ * Appends transitions to those of a genesis. Block 0 is unchanged, because its hash does not cover `config`. Numbers
+ * beyond double precision are preserved.
+ * @param genesis contents of a genesis.json that has a `config`
  */
 export function withForks(genesis: string, forks: readonly Fork[]): ChainConfiguration {
   return configurations(JSON.stringify(forks))(genesis);
 }
 
-/** Every reconcile asks for these, and a genesis can have megabytes. */
+/** Memoized, because every reconcile needs them and a genesis can be megabytes long. */
 const configurations = memoize(
   (forks) => memoize((genesis) => configure(genesis, JSON.parse(forks) as Fork[]), 16),
   16,
@@ -50,12 +50,12 @@ function configure(genesis: string, forks: readonly Fork[]): ChainConfiguration 
   return { text, sha256: sha256Hex(text), configHash: configHash(plain(forked)) };
 }
 
-/** Blocks of the transitions that a genesis.json brings along. */
+/** Lists the block numbers of the transitions in a genesis.json. */
 export function forkBlocks(genesis: string): number[] {
   return transitionsIn(genesis).flatMap((one) => (isObject(one) ? (number(member(one, 'block')) ?? []) : []));
 }
 
-/** GoQuorum's own words for it; what is left out stays as it was before. */
+/** Converts a transition to GoQuorum's format. Omitted settings keep their previous values. */
 function transitionOf(fork: Fork): { readonly [key: string]: Json } {
   return {
     block: fork.block,
@@ -72,7 +72,7 @@ interface Source {
   readonly source?: string;
 }
 
-/** A balance written as a number may have more digits than a double: parsed and written again it would be another balance. */
+/** JSON reviver that preserves numbers beyond double precision, which would otherwise change balances. */
 function keepNumber(_key: string, value: unknown, { source }: Source = {}): unknown {
   const lossy = typeof value === 'number' && source !== undefined && String(value) !== source;
   return lossy ? (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(source) : value;
@@ -80,12 +80,12 @@ function keepNumber(_key: string, value: unknown, { source }: Source = {}): unkn
 
 const plain = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json;
 
-/** The settings alone, with keys in one order, to compare two forks. */
+/** Serializes a transition's settings canonically, for comparison. */
 export function forkKey(fork: Fork): string {
   return canonicalJson({ ...transitionOf(fork) });
 }
 
-/** The same of the transitions in a genesis.json; none when it is not one. */
+/** Returns the `forkKey` of each transition in a genesis.json, or none if the text is not valid JSON. */
 export function forkKeys(genesis: string): string[] {
   try {
     return transitionsIn(genesis).map((transition) => canonicalJson(transition));
@@ -94,7 +94,7 @@ export function forkKeys(genesis: string): string[] {
   }
 }
 
-/** A fork as it is recorded: without what people wrote beside its settings. */
+/** Reduces a transition to its settings, dropping fields such as `confirmedBy`. */
 export function forkOf({
   block,
   blockPeriodSeconds,

@@ -1,11 +1,13 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 
-/** The genesis is imported and no node has started on it, so it can still be replaced. No pod may depend on it yet. */
+/**
+ * Whether the genesis is an import that no node has started on. It can still be replaced, so no pod may depend on it.
+ */
 export function isProvisional({ spec, status }: Pick<Consortium, 'spec' | 'status'>): boolean {
   return spec.genesis?.import !== undefined && !status?.genesis?.inUse && status?.genesis?.hash === undefined;
 }
 
-/** Whether a node may start for the first time on the genesis.json with this SHA-256, which it has read from a cache. */
+/** Whether a node may start for the first time on the cached genesis.json with this SHA-256. */
 export function confirms(consortium: Pick<Consortium, 'spec' | 'status'>, sha256: string): boolean {
   if (!consortium.spec.genesis.import) return true;
   const { chainConfiguration, genesis } = consortium.status ?? {};

@@ -7,16 +7,16 @@ const qbft = { blockperiodseconds: 2, requesttimeoutseconds: 4, maxRequestTimeou
 const settings = { blockPeriodSeconds: 2, requestTimeoutSeconds: 4, maxRequestTimeoutSeconds: 30, epochLength: 100 };
 
 it.each<[string, Record<string, Json>, object[]]>([
-  ['what a section has', { qbft }, [{ block: 0, ...settings }]],
-  ['defaults for what is absent or 0, and no cap', { qbft: { blockperiodseconds: 0 } }, [defaults]],
-  ['no cap in IBFT', { ibft: { ...qbft } }, [{ block: 0, ...settings, maxRequestTimeoutSeconds: undefined }]],
+  ['the values of the qbft section', { qbft }, [{ block: 0, ...settings }]],
+  ['defaults for absent or zero values, and no timeout cap', { qbft: { blockperiodseconds: 0 } }, [defaults]],
+  ['no timeout cap in IBFT', { ibft: { ...qbft } }, [{ block: 0, ...settings, maxRequestTimeoutSeconds: undefined }]],
   [
-    'an epoch alone of the old section',
+    'only the epoch of the legacy istanbul section',
     { istanbul: { epoch: 50, blockperiodseconds: 1 } },
     [{ ...defaults, epochLength: 50 }],
   ],
   [
-    'what transitions change, with the rest as before',
+    'transitions that override some settings and keep the rest',
     {
       qbft: { ...qbft, emptyblockperiodseconds: 60 },
       transitions: [
@@ -33,13 +33,13 @@ it.each<[string, Record<string, Json>, object[]]>([
     ],
   ],
   [
-    'the change to QBFT',
+    'a transition to QBFT',
     { ibft: qbft, transitions: [{ block: 9, algorithm: 'qbft', maxRequestTimeoutSeconds: 30 }] },
     [
       { block: 0, ...settings, maxRequestTimeoutSeconds: undefined },
       { block: 9, algorithm: 'QBFT', ...settings },
     ],
   ],
-])('settings of a genesis as GoQuorum reads them: %s', (_, config, expected) => {
+])('reads genesis settings as GoQuorum does: %s', (_, config, expected) => {
   expect(consensusSettings(config)).toEqual(expected);
 });

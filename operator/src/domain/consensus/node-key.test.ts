@@ -24,19 +24,19 @@ describe('node keys', () => {
     }
   });
 
-  it('have addresses that stand in the same order by bytes and by checksummed text, as GoQuorum sorts before and after a restart', () => {
+  it('have addresses that sort the same by bytes and by checksummed text, the two orders that GoQuorum uses', () => {
     const addresses = Array.from({ length: 60 }, () => generateNodeKey().address);
     const byText = addresses.map((address) => getAddress(address)).sort();
     expect(byText.map((address) => address.toLowerCase())).toEqual([...addresses].sort());
   });
 
-  it('are read as geth reads them, with a new line at the end', () => {
+  it('are read with uppercase digits and a trailing newline, as in geth', () => {
     const key = generateNodeKey();
     expect(nodeIdentity(`${key.nodekey.toUpperCase()}\n`)).toEqual(identityOfPublicKey(key.publicKey));
   });
 
   it.each(['', 'abcd', `0x${'11'.repeat(32)}`, '00'.repeat(32), 'ff'.repeat(32)])(
-    'refuses %j without printing it',
+    'are refused without being printed when the text is %j',
     (text) => {
       expect(() => nodeIdentity(text)).toThrow(/node key|private key/);
       if (text !== '') expect(() => nodeIdentity(text)).not.toThrow(text);
@@ -50,7 +50,7 @@ describe('enode URLs', () => {
     ['10.96.0.10', `enode://${publicKey}@10.96.0.10:30303?discport=0`],
     ['fd00::1', `enode://${publicKey}@[fd00::1]:30303?discport=0`],
     ['node.example.org', `enode://${publicKey}@node.example.org:30303?discport=0`],
-  ])('by %s', (host, url) => {
+  ])('are built and parsed with host %s', (host, url) => {
     expect(enodeUrl(publicKey, host)).toBe(url);
     expect(parseEnode(url)).toEqual({ publicKey, host, port: 30303 });
   });
@@ -61,10 +61,10 @@ describe('enode URLs', () => {
     `enode://${publicKey}@1.2.3.4`,
     `enode://${publicKey}@1.2.3.4:70000`,
     `http://${publicKey}@a:1`,
-  ])('does not take %j for one', (url) => expect(parseEnode(url)).toBeUndefined());
+  ])('are not parsed from %j', (url) => expect(parseEnode(url)).toBeUndefined());
 });
 
-describe('lists of nodes', () => {
+describe('peer lists', () => {
   const node = (name: string, digit: string) => ({
     name,
     namespace: 'demo-alpha',
@@ -97,13 +97,13 @@ describe('lists of nodes', () => {
     ]);
   });
 
-  it('permissioned-nodes.json has every id by an address that needs no look-up', () => {
+  it('permissioned-nodes.json lists every node ID with a dummy address that needs no DNS lookup', () => {
     const entries: string[] = JSON.parse(permissionedNodes(directory));
     expect(entries).toEqual(['1', '2', '3'].map((digit) => `enode://${digit.repeat(128)}@0.0.0.0:1?discport=0`));
     expect(entries.every((entry) => parseEnode(entry))).toBe(true);
   });
 
-  it('are valid JSON with no node at all', () => {
+  it('are valid JSON when there are no nodes', () => {
     expect(JSON.parse(staticNodes({ ...directory, organizations: [] }, { publicKey: '' }))).toEqual([]);
   });
 });
@@ -117,12 +117,12 @@ describe('quorum', () => {
     [6, 1, 4],
     [7, 2, 5],
     [10, 3, 7],
-  ])('of %i validators: f = %i, %i votes seal', (n, f, q) => {
+  ])('of %i validators tolerates %i faults and needs %i votes', (n, f, q) => {
     expect([faultTolerance(n), quorumSize(n)]).toEqual([f, q]);
   });
 });
 
-describe('a node key as it is saved', () => {
+describe('the text of a node key file', () => {
   const { nodekey, address } = generateNodeKey();
 
   it.each([
@@ -132,7 +132,7 @@ describe('a node key as it is saved', () => {
     ['with a trailing space', `${nodekey} \n`, false],
     ['with blank lines', `${nodekey}\n\n\n`, false],
     ['indented', `\n\t${nodekey}`, false],
-  ])('%s gives the same identity', (_, text, readByGeth) => {
+  ])('gives the same identity in this form: %s', (_, text, readByGeth) => {
     expect([nodeIdentity(text).address, gethReadsKey(text)]).toEqual([address, readByGeth]);
   });
 

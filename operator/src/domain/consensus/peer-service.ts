@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { childLabels, selectorLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 
-/** The node that a peer Service belongs to. */
+/** Identifies the node of a peer Service. */
 export interface PeerServiceOf {
   readonly node: string;
   readonly namespace: string;
@@ -12,11 +12,12 @@ export interface PeerServiceOf {
 }
 
 /**
- * Service `<node>-p2p`: the stable address in a node's enode URL. geth resolves a name in an enode once, so peers get the cluster IP itself.
+ * Builds Service `<node>-p2p`, the stable address in a node's enode URL. geth resolves an enode's host name only once,
+ * so peers get the cluster IP.
  *
- * Two controllers apply it, one for the first validators before any QuorumNode exists, one for each QuorumNode, so it has no owner and
- * depends on nothing but these four names: both write the same bytes, and the address survives the deletion of a node.
- * Addresses that are not ready are published: a validator has to find its peers before it can be called ready.
+ * The Consortium controller applies it for validators before their QuorumNodes exist, and the QuorumNode controller for
+ * every node. It depends only on these four names, so both write the same manifest. It has no owner, so the address
+ * survives the node's deletion. Unready addresses are published, because a validator needs peers to become ready.
  */
 export function peerService(of: PeerServiceOf): KubeObject {
   return manifest(

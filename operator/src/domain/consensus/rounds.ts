@@ -1,13 +1,13 @@
-/** Time-outs of rounds, in seconds. */
 interface RoundTimes {
   readonly requestTimeoutSeconds: number;
-  /** Cap of the doubling; undefined: it doubles without end. */
+  /** Cap on the round timeout. If undefined, the timeout doubles without limit. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
 }
 
 /**
- * Seconds from the start of a height's first round to the end of the round that runs at a moment: each lasts twice as long as the one before, up to the cap.
- * @param more how many rounds later than that one
+ * Returns the seconds from the start of a height's first round to the end of the round running at `moment`. Each round
+ * lasts twice as long as the previous one, up to the cap.
+ * @param more number of further rounds to include
  */
 export function endOfRound(times: RoundTimes, moment: number, more = 0): number {
   const { requestTimeoutSeconds, maxRequestTimeoutSeconds = Number.POSITIVE_INFINITY } = times;

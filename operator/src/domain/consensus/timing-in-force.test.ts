@@ -7,7 +7,7 @@ import { timingInForce } from './timing-in-force.ts';
 const idle = { blockperiodseconds: 5, emptyblockperiodseconds: 60, requesttimeoutseconds: 10 };
 const fork = { block: 500, blockPeriodSeconds: 2, requestTimeoutSeconds: 4, maxRequestTimeoutSeconds: 30 };
 
-/** An imported network whose `spec.consensus` has nothing but defaults. */
+/** An imported network whose `spec.consensus` has only defaults. */
 function imported(config: object, transitions: object[] = [], algorithm = 'QBFT') {
   const genesis = { consensus: consensusSettings(config as never) };
   return consortium({ genesis: { import: { genesis: '{}' } }, consensus: { algorithm } }, {
@@ -16,8 +16,8 @@ function imported(config: object, transitions: object[] = [], algorithm = 'QBFT'
   } as unknown as ConsortiumStatus);
 }
 
-describe('times of an imported network', () => {
-  it('are those of its genesis and of the transitions in it, with no cap where it has none', () => {
+describe('the block timing of an imported network', () => {
+  it('follows its genesis and the transitions in it, with no timeout cap by default', () => {
     const of = imported({ qbft: idle, transitions: [{ block: 100, blockperiodseconds: 1 }] });
     const times = { blockPeriodSeconds: 5, emptyBlockPeriodSeconds: 60, requestTimeoutSeconds: 10 };
     expect(timingInForce(of, 98)).toEqual(times);
@@ -25,7 +25,7 @@ describe('times of an imported network', () => {
     expect(timingInForce(of)).toEqual(times);
   });
 
-  it('are changed by transitions of the spec, which leave what they do not name', () => {
+  it('follows transitions in the spec, which keep the settings that they omit', () => {
     const of = imported({ qbft: idle }, [fork]);
     const { block: _, ...settings } = fork;
     expect(timingInForce(of, 499)).toEqual({ ...settings, emptyBlockPeriodSeconds: 60 });
@@ -34,7 +34,7 @@ describe('times of an imported network', () => {
     expect(timingInForce(ended)).toEqual(settings);
   });
 
-  it('have neither cap nor empty period in IBFT, until it becomes QBFT', () => {
+  it('has no timeout cap or empty period under IBFT, until the switch to QBFT', () => {
     const of = imported({ ibft: idle }, [{ ...fork, algorithm: 'QBFT' }], 'IBFT');
     expect(timingInForce(of, 1)).toEqual({ blockPeriodSeconds: 5, requestTimeoutSeconds: 10 });
     expect(timingInForce(of, 499)).toMatchObject({ emptyBlockPeriodSeconds: 60, maxRequestTimeoutSeconds: 30 });

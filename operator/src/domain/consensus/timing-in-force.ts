@@ -1,24 +1,24 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { SettingsFrom } from './import-settings.ts';
 
-/** In seconds. */
 interface Timing {
   readonly blockPeriodSeconds: number;
   readonly requestTimeoutSeconds: number;
-  /** Absent: the time-out of rounds doubles without end. */
+  /** If absent, the round timeout doubles without limit. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
-  /** Absent: empty blocks come as soon as full ones. */
+  /** If absent, empty blocks have the same period as other blocks. */
   readonly emptyBlockPeriodSeconds?: number | undefined;
 }
 
-/** Settings from a block on, whoever wrote them down. */
+/** Settings that apply from a block on, from the genesis or a transition. */
 type Step = Timing & { readonly block: number; readonly algorithm?: string | undefined };
 
 /**
- * The times that hold for the block after the given one: those of the genesis, changed by each transition up to there. An imported genesis has its own,
- * whatever `spec.consensus` says.
- * @param block last known block; undefined: the slowest of all that are or will be in force, by which nothing is called late too early
- * @param ofGenesis settings of an imported genesis, where the status does not have them yet
+ * Returns the timing for the block after `block`: the genesis settings with all transitions up to there applied. An
+ * imported genesis overrides `spec.consensus`.
+ * @param block last known block; if undefined, the slowest current or future settings apply, so nothing counts as late
+ * too early
+ * @param ofGenesis settings of an imported genesis, if the status does not have them yet
  */
 export function timingInForce(
   { spec, status }: Pick<Consortium, 'spec' | 'status'>,
@@ -26,7 +26,7 @@ export function timingInForce(
   ofGenesis: readonly SettingsFrom[] | undefined = status?.genesis?.consensus,
 ): Timing {
   const steps: Step[] = ofGenesis?.length ? [...ofGenesis] : [{ block: 0, ...spec.consensus }];
-  // What a transition leaves out stays as it was.
+  // A transition keeps the settings that it omits.
   for (const fork of status?.transitions ?? []) steps.push({ ...steps.at(-1)!, ...fork });
   const times = (step: Step) => timesOf(step, step.algorithm ?? spec.consensus.algorithm);
   if (block !== undefined) return times(steps.findLast((step) => step.block <= block + 1) ?? steps[0]!);
@@ -34,7 +34,7 @@ export function timingInForce(
   return slowest(steps.filter((step) => step.block >= passed).map(times));
 }
 
-/** GoQuorum has an empty period only where it is longer than the other one, and with IBFT neither that nor a cap, whatever is written. */
+/** GoQuorum applies the empty period only if it exceeds the block period. IBFT ignores both it and the timeout cap. */
 function timesOf(step: Step, algorithm: string): Timing {
   const { blockPeriodSeconds, requestTimeoutSeconds, maxRequestTimeoutSeconds, emptyBlockPeriodSeconds = 0 } = step;
   const times = { blockPeriodSeconds, requestTimeoutSeconds };

@@ -9,7 +9,7 @@ const proof = { url: 'https://audit.example/a.pdf', sha256: 'a'.repeat(64), by: 
 const attested = (expires: string) =>
   consortium({ attestations: [{ ...proof, control: 'tessera.allowlist-mfa', subject: 'alpha', expires }] });
 
-test('an attestation counts to the end of its last day', () => {
+test('an attestation is valid until the end of its last day', () => {
   const [end] = attestationEnds(attested('2026-06-30').spec);
   expect(end).toEqual({ control: 'tessera.allowlist-mfa', subject: 'alpha', end: new Date('2026-07-01T00:00:00Z') });
 });
@@ -33,7 +33,7 @@ test('documents count as attestations of consortium.documents', () => {
   });
 });
 
-test('the condition is looked at again when it changes', () => {
+test('the next check is due when the condition would change', () => {
   const of = attested('2026-06-30');
   const ending = new Date('2026-06-01T00:00:00Z');
   expect(attestationsDue(of, new Date('2026-03-01T00:00:00Z'))).toEqual(ending);
@@ -41,7 +41,7 @@ test('the condition is looked at again when it changes', () => {
   expect(attestationsDue(of, new Date('2026-07-01T00:00:00Z'))).toBeUndefined();
 });
 
-test('the status has it, and no longer when nothing is attested any more', async () => {
+test('the status has the condition only while the spec has attestations', async () => {
   const { certificatePem: caPem } = await createAuthority({ commonName: 'demo', now, days: 3650 });
   const { operatorAuthority } = observe();
   const change = { operatorAuthority: { ...operatorAuthority, caPem }, organizations: [] };

@@ -2,27 +2,27 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { DomainCondition } from '../reasons/consortium.ts';
 import { reasons } from '../reasons/consortium.ts';
 
-/** Warn this long before an attestation or a document ends: somebody has to look again, and to sign. */
+/** Warning period before an attestation or document expires, to leave time for a new review and signature. */
 const WARNING_MS = 30 * 86_400_000;
 const DAY_MS = 86_400_000;
-/** How many a message names. */
+/** Maximum number of attestations named in a message. */
 const NAMED = 4;
 
 export const ATTESTATIONS = 'AttestationsCurrent';
 
-/** When something attested stops to count. */
+/** Expiry of an attestation or document. */
 export interface AttestationEnd {
-  /** Id of the control that rests on it. */
+  /** ID of the control that depends on it. */
   readonly control: string;
-  /** An organization, or the key of the document; empty for the consortium. */
+  /** An organization or a document key. Empty if it covers the whole consortium. */
   readonly subject: string;
-  /** The first moment in which it no longer counts: the end of its last day, UTC. */
+  /** First instant at which it is invalid: the end of its last day, in UTC. */
   readonly end: Date;
 }
 
 type Attesting = Pick<Partial<Consortium['spec']>, 'attestations' | 'documents'>;
 
-/** All attestations, and the documents that say until when they hold. */
+/** Lists the expiry of every attestation, and of every document that has one. */
 export function attestationEnds({ attestations = [], documents = {} }: Attesting): AttestationEnd[] {
   const dated = [
     ...attestations.map(({ control, subject = '', expires }) => ({ control, subject, expires })),
@@ -38,7 +38,10 @@ export function attestationEnds({ attestations = [], documents = {} }: Attesting
   });
 }
 
-/** Condition AttestationsCurrent; undefined where nothing is attested, which the checklist tells control by control. */
+/**
+ * Builds condition AttestationsCurrent. Returns undefined without attestations, which the checklist reports per
+ * control.
+ */
 export function attestationsCurrent({ spec }: Consortium, now: Date): DomainCondition | undefined {
   const all = attestationEnds(spec).sort((a, b) => a.end.getTime() - b.end.getTime());
   if (all.length === 0) return undefined;
@@ -56,7 +59,7 @@ export function attestationsCurrent({ spec }: Consortium, now: Date): DomainCond
   return { type: ATTESTATIONS, status: 'True', reason: reasons.AttestationsCurrent, message };
 }
 
-/** When the condition changes next by time alone. */
+/** Returns the next time at which the condition changes without a spec change. */
 export function attestationsDue({ spec }: Consortium, now: Date): Date | undefined {
   const times = attestationEnds(spec)
     .flatMap(({ end }) => [end.getTime() - WARNING_MS, end.getTime()])

@@ -25,7 +25,7 @@ function named(name: string, creationTimestamp: string, spec: object = {}) {
 }
 
 describe('a namespace', () => {
-  it('that does not exist is to be created, by the default name or the one given', () => {
+  it('is created under its default or declared name if it does not exist', () => {
     const of = consortium({
       organizations: [
         { name: 'alpha', namespace: 'bank-a' },
@@ -42,7 +42,7 @@ describe('a namespace', () => {
     ]);
   });
 
-  it('of an organization that runs elsewhere is no concern', () => {
+  it('is not claimed for a remote organization', () => {
     const of = consortium({
       organizations: [
         { name: 'alpha' },
@@ -60,15 +60,25 @@ describe('a namespace', () => {
   });
 
   it.each([
-    ['with both labels is ours', ours('alpha'), 'ours', undefined],
+    ['is adopted when it has both ownership labels', ours('alpha'), 'ours', undefined],
     [
-      'without labels is not',
+      'is blocked when it has no labels',
       {},
       'blocked',
       /quorum-operator.io\/consortium.*quorum-operator.io\/organization.*kubectl label namespace demo-alpha/,
     ],
-    ['of another organization is not', ours('bravo'), 'blocked', /label quorum-operator.io\/organization=bravo/],
-    ['of another network is not', ours('alpha', 'other'), 'blocked', /label quorum-operator.io\/consortium=other/],
+    [
+      'is blocked when labeled for another organization',
+      ours('bravo'),
+      'blocked',
+      /label quorum-operator.io\/organization=bravo/,
+    ],
+    [
+      'is blocked when labeled for another Consortium',
+      ours('alpha', 'other'),
+      'blocked',
+      /label quorum-operator.io\/consortium=other/,
+    ],
   ])('%s', (_, labels, state, message) => {
     const [claim] = decideClaims(consortium(), [], new Map([namespace('demo-alpha', labels)]));
     expect(claim?.state).toBe(state);
@@ -76,7 +86,7 @@ describe('a namespace', () => {
     expect(claim?.finding?.reason).toBe(message && 'NamespaceNotOurs');
   });
 
-  it('that is being deleted is waited for', () => {
+  it('is waited for while it terminates', () => {
     const [claim] = decideClaims(
       consortium(),
       [],
@@ -86,7 +96,7 @@ describe('a namespace', () => {
   });
 
   it('cannot be shared by two organizations', () => {
-    // A default name can meet a given one, which no rule of the schema sees.
+    // A default name can collide with a declared one, which the schema cannot detect.
     const of = consortium({
       organizations: [
         { name: 'alpha' },
@@ -105,7 +115,7 @@ describe('a namespace', () => {
     expect(claims[0]?.finding?.message).toMatch(/ alpha .* bravo .* demo-alpha\b/);
   });
 
-  it('belongs to the older Consortium, and by name to one when they have the same age', () => {
+  it('belongs to the older Consortium, with ties broken by name', () => {
     const spec = {
       organizations: [
         { name: 'alpha', namespace: 'shared' },
@@ -126,9 +136,9 @@ describe('a namespace', () => {
     expect(decideClaims(twin, [younger, twin], new Map())[0]?.finding?.reason).toBe('NamespaceConflict');
   });
 
-  it('stays with the Consortium that has it when an older one names it, too', () => {
+  it('stays with its current Consortium when an older one also claims it', () => {
     const others = [{ name: 'bravo' }, { name: 'charlie' }, { name: 'delta' }];
-    // Both names are the default: <consortium>-<organization>.
+    // Both default to the same <consortium>-<organization> name.
     const late = named('bank', '2026-01-01T00:00:00Z', {
       organizations: [{ name: 'test-alpha' }, ...others],
       validators: [{ organization: 'bravo', node: 'b' }],
@@ -142,13 +152,13 @@ describe('a namespace', () => {
   });
 });
 
-describe('a namespace of transaction managers', () => {
+describe('a separate Tessera namespace', () => {
   const others = [{ name: 'charlie' }, { name: 'delta' }];
   const segmented = { name: 'alpha', transactionManagers: 'Namespace' };
   const claims = (of: ReturnType<typeof consortium>, all: ReturnType<typeof consortium>[] = [], found = new Map()) =>
     decideClaims(of, all, found).filter(({ segment }) => segment);
 
-  it('is claimed where it is asked for, after those of organizations', () => {
+  it("is claimed on request, after the organizations' namespaces", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     expect(decideClaims(of, [of], new Map()).map(({ namespace: name, segment }) => [name, segment])).toEqual([
       ['demo-alpha', false],
@@ -159,7 +169,7 @@ describe('a namespace of transaction managers', () => {
     ]);
   });
 
-  it('that exists must carry the labels of the organization', () => {
+  it("is adopted only with the organization's labels", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     const held = (labels: Record<string, string>) => new Map([namespace('demo-alpha-tessera', labels)]);
     expect(claims(of, [], held(ours('alpha')))[0]).toMatchObject({ state: 'ours' });
@@ -169,14 +179,14 @@ describe('a namespace of transaction managers', () => {
     });
   });
 
-  it('gives way to an organization that has the name, and does not stop it', () => {
+  it("yields to an organization's namespace of the same name, without blocking it", () => {
     const bravo = { name: 'bravo', namespace: 'demo-alpha-tessera' };
     const all = decideClaims(consortium({ organizations: [segmented, bravo, ...others] }), [], new Map());
     expect(all.map(({ state }) => state)).toEqual(['create', 'create', 'create', 'create', 'blocked']);
     expect(all.at(-1)?.finding?.message).toMatch(/demo-alpha-tessera.*organization bravo/);
   });
 
-  it('of another, older Consortium is no namespace for an organization', () => {
+  it('of an older Consortium cannot be claimed by an organization', () => {
     const older = named('z', '2026-01-01T00:00:00Z', {
       organizations: [{ ...segmented, namespace: 'bank' }, { name: 'bravo' }, ...others],
     });
@@ -187,7 +197,7 @@ describe('a namespace of transaction managers', () => {
     expect(claim?.finding?.message).toMatch(/organization alpha.*Consortium z\b/);
   });
 
-  it('is not made where the own namespace of the organization is not ours', () => {
+  it("is not created while the organization's own namespace is blocked", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     expect(claims(of, [], new Map([namespace('demo-alpha', ours('bravo'))]))[0]?.state).toBe('blocked');
   });

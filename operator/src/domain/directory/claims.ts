@@ -5,18 +5,21 @@ import { type Finding, reasons, stalled, waiting } from '../reasons/consortium.t
 
 type Organization = Consortium['spec']['organizations'][number];
 
-/** An organization hosted here and what its namespace allows. */
+/** A hosted organization's claim on one namespace. */
 export interface Claim {
   readonly organization: Organization;
   readonly namespace: string;
-  /** The second namespace of the organization, for its transaction managers. */
+  /** Whether this is the organization's separate Tessera namespace. */
   readonly segment: boolean;
-  /** `create`: no such namespace. `ours`: given to this organization. `blocked`: nothing may be done there, see finding. */
+  /**
+   * `create`: the namespace does not exist. `ours`: it belongs to this organization. `blocked`: it must not be used,
+   * see `finding`.
+   */
   readonly state: 'create' | 'ours' | 'blocked';
   readonly finding?: Finding | undefined;
 }
 
-/** Namespace of an organization hosted here. */
+/** Returns a hosted organization's namespace, by default `<consortium>-<organization>`. */
 export function organizationNamespace(
   consortium: Pick<Consortium, 'metadata'>,
   organization: Pick<Organization, 'name' | 'namespace'>,
@@ -24,17 +27,16 @@ export function organizationNamespace(
   return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
 }
 
-/** Organizations hosted here, in the order of the spec. */
 export function hostedOrganizations(consortium: Consortium): Organization[] {
   return consortium.spec.organizations.filter((organization) => organization.hosted);
 }
 
 /**
- * Which namespaces this Consortium may work in.
+ * Decides which namespaces the Consortium may use.
  *
- * A namespace belongs to one organization of one Consortium. One that exists already must carry the labels of consortium and organization: the word of
- * whoever may label namespaces, without which naming one in a Consortium would be enough to take it over. Of two that claim one without such labels,
- * the older Consortium has it.
+ * A namespace belongs to one organization of one Consortium. An existing one must carry the consortium and organization
+ * labels, so that naming it in a Consortium is not enough to take it over. If two Consortiums claim an unlabeled
+ * namespace, the older one wins.
  */
 export function decideClaims(
   consortium: Consortium,
@@ -50,7 +52,7 @@ export function decideClaims(
     if (finding) return { ...claim, state: 'blocked', finding };
     return { ...claim, state: namespaces.has(claim.namespace) ? 'ours' : 'create' };
   });
-  // Without the organization's own namespace there is nobody to vouch for its transaction managers.
+  // A Tessera namespace depends on the CA in the organization's own namespace.
   const blocked = new Set(
     decided.flatMap(({ organization, segment, state }) => (!segment && state === 'blocked' ? organization.name : [])),
   );
@@ -59,7 +61,7 @@ export function decideClaims(
 
 type Named = Pick<Claim, 'organization' | 'namespace' | 'segment'>;
 
-/** Every namespace that a Consortium has here: its organizations' own first, then those of transaction managers. */
+/** Lists the Consortium's hosted namespaces: the organizations' first, then the separate Tessera namespaces. */
 export function namespacesOf(consortium: Consortium): Named[] {
   const hosted = hostedOrganizations(consortium);
   const own = hosted.map((organization) => ({
@@ -78,7 +80,7 @@ function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefin
     (candidate) =>
       candidate.namespace === claim.namespace &&
       candidate.organization.name !== claim.organization.name &&
-      // An organization is not stopped by what another one adds to its own.
+      // Another organization's Tessera namespace never blocks an organization's own namespace.
       (claim.segment || !candidate.segment),
   );
   if (!other) return undefined;
@@ -96,7 +98,7 @@ function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefin
   );
 }
 
-/** Whoever has the namespace keeps it: a Consortium that names it later, even by mistake, must not stop a network that runs there. */
+/** The current owner keeps a namespace, so that a later or mistaken claim cannot stop a running network. */
 function claimedByAnother(
   consortium: Consortium,
   claim: Named,

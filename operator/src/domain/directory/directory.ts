@@ -2,31 +2,33 @@ import { memoize } from '@quorum-operator/common/base/memoize.ts';
 import { canonicalJson, type Json } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
-/** One node of the network as its peers need to know it. */
+/** A node's entry in the member directory. */
 export interface MemberNode {
-  /** Name of its QuorumNode; for a node of a remote organization `remote-` and the first 12 digits of its node id. */
+  /** Name of the QuorumNode. A remote node is named `remote-` plus the first 12 digits of its node ID. */
   readonly name: string;
   /** Absent for nodes outside this cluster. */
   readonly namespace?: string | undefined;
   readonly role: 'Validator' | 'Member';
   /** 128 hex digits. */
   readonly publicKey: string;
-  /** Lower case, 0x. */
+  /** Lowercase hex with 0x. */
   readonly address: string;
-  /** Stable address: the cluster IP of its Service, or what the remote organization gave. */
+  /** Enode URL with a stable address: the peer Service's cluster IP, or the one that a remote organization declared. */
   readonly enode: string;
-  /** It is in the declared set of validators. */
+  /** Whether the spec declares the node as a validator. */
   readonly validator: boolean;
-  /** It was, and the chain may still count it: it stays connected until it is voted out. */
+  /**
+   * Set for a former declared validator that may still be in the validator set. It stays a peer until it is voted out.
+   */
   readonly leaving?: true | undefined;
 }
 
-/** One transaction manager. */
+/** A Tessera's entry in the member directory. */
 export interface MemberTessera {
-  /** Name of its TesseraNode; for a remote one its host name. */
+  /** Name of the TesseraNode, or the host name of a remote Tessera. */
   readonly name: string;
   readonly namespace?: string | undefined;
-  /** URL of its P2P port, with a slash at the end. */
+  /** URL of its P2P port, with a trailing slash. */
   readonly url: string;
   /** Base64 public keys, once known. */
   readonly keys?: readonly string[] | undefined;
@@ -44,17 +46,19 @@ export interface MemberOrganization {
   readonly cidrs: readonly string[];
 }
 
-/** Who belongs to the network and how each is reached. `members.json` of ConfigMap `<consortium>-members` in each organization's namespace. */
+/**
+ * The network's members and their addresses. Stored as `members.json` in ConfigMap `<consortium>-members` of each
+ * organization's namespace.
+ */
 export interface MemberDirectory {
   readonly consortium: string;
   readonly chainId: number;
   readonly organizations: readonly MemberOrganization[];
 }
 
-/** Key of the ConfigMap `<consortium>-members` under which the directory is stored. */
 export const MEMBERS_KEY = 'members.json';
 
-/** The directory in one order, whatever order its parts were found in: organizations, nodes, managers by name; lists of values sorted. */
+/** Sorts a directory canonically: organizations, nodes and Tesseras by name, and other lists by value. */
 export function sortDirectory(directory: MemberDirectory): MemberDirectory {
   return {
     consortium: directory.consortium,
@@ -73,14 +77,14 @@ export function sortDirectory(directory: MemberDirectory): MemberDirectory {
   };
 }
 
-/** Bytes of `members.json`: canonical, so equal directories are equal texts. */
+/** Serializes `members.json` canonically, so that equal directories give equal text. */
 export function renderDirectory(directory: MemberDirectory): string {
   return canonicalJson(sortDirectory(directory) as unknown as Json);
 }
 
 /**
- * Reads `members.json`. Results are remembered: all nodes of a network read the same text in each reconcile.
- * @throws Error when the text is no directory, which means that somebody else wrote the ConfigMap.
+ * Parses `members.json`. Memoized, because every node's reconcile reads the same text.
+ * @throws Error if the text is not a directory, which means that the operator did not write it
  */
 export const parseDirectory: (text: string) => MemberDirectory = memoize(readDirectory, 64);
 
@@ -94,7 +98,10 @@ function readDirectory(text: string): MemberDirectory {
   return value;
 }
 
-/** The first that can be read of the ConfigMaps `<consortium>-members`, which are equal; one that somebody else wrote is written anew. */
+/**
+ * Parses the first valid copy among the `<consortium>-members` ConfigMaps. The copies are identical, and the Consortium
+ * controller rewrites a corrupted one.
+ */
 export function storedDirectory(configMaps: readonly (KubeObject | undefined)[]): MemberDirectory | undefined {
   for (const configMap of configMaps) {
     const text: unknown = configMap?.data?.[MEMBERS_KEY];
@@ -102,13 +109,13 @@ export function storedDirectory(configMaps: readonly (KubeObject | undefined)[])
     try {
       return parseDirectory(text);
     } catch {
-      // The next one may be whole.
+      // Try the next copy.
     }
   }
   return undefined;
 }
 
-/** All nodes of all organizations, in the directory's order. */
+/** Lists the nodes of all organizations, in directory order. */
 export function allNodes(directory: MemberDirectory): readonly (MemberNode & { readonly organization: string })[] {
   const known = nodesOf.get(directory);
   if (known) return known;
@@ -119,7 +126,7 @@ export function allNodes(directory: MemberDirectory): readonly (MemberNode & { r
   return nodes;
 }
 
-/** A directory is never changed, and all nodes of a network go through the same one. */
+/** Cache for `allNodes`. Directories are immutable and shared by all nodes of a network. */
 const nodesOf = new WeakMap<MemberDirectory, readonly (MemberNode & { readonly organization: string })[]>();
 
 function by<T>(key: (value: T) => string): (a: T, b: T) => number {

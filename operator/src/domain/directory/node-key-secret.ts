@@ -7,7 +7,10 @@ import { childLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 import type { Place } from '../workload/organization-labels.ts';
 
-/** Secret `<node>-nodekey`: a node's identity. Created once, never applied over, without owner: it is the one thing of a node that nobody can make again. */
+/**
+ * Builds Secret `<node>-nodekey`, the node's identity. It cannot be regenerated, so it is created once, never
+ * overwritten and has no owner.
+ */
 export function nodeKeySecret(place: Place & { readonly node: string }, key: NodeKey): KubeObject {
   const { node, namespace, consortium, organization } = place;
   return manifest(

@@ -1,9 +1,9 @@
 import { allNodes, type MemberDirectory } from './directory.ts';
 
 /**
- * `static-nodes.json`: enode URLs of every other node. A node dials all of them and dials again when one is lost.
- * geth reads it once at its start; nodes that come later dial in themselves or are added through the door.
- * @param self public key of the node the file is for; it is left out.
+ * Renders `static-nodes.json`, the enode URLs that a node dials and redials. geth reads it only at startup, so later
+ * nodes must dial in or be added through the gateway.
+ * @param self the node that gets the file, which is left out
  */
 export function staticNodes(directory: MemberDirectory, self: { readonly publicKey: string }): string {
   const others = allNodes(directory).filter((node) => node.publicKey !== self.publicKey);
@@ -11,9 +11,9 @@ export function staticNodes(directory: MemberDirectory, self: { readonly publicK
 }
 
 /**
- * `permissioned-nodes.json`: who may connect. geth compares the node id alone but wants an address that parses, and denies a peer whose host name
- * does not resolve, so a dummy address is given. It reads the file at every handshake; the node's own entry is harmless and keeps the
- * file equal on all nodes.
+ * Renders `permissioned-nodes.json`, the peers that may connect. geth reads it at every handshake and compares only
+ * node IDs. It needs a parsable address and denies unresolvable host names, so each entry has a dummy address.
+ * Including the node itself is harmless and keeps the file identical on all nodes.
  */
 export function permissionedNodes(directory: MemberDirectory): string {
   const known = permitted.get(directory);
@@ -23,10 +23,12 @@ export function permissionedNodes(directory: MemberDirectory): string {
   return text;
 }
 
-/** The same for all nodes of a network; a directory is never changed. */
+/** Cache for `permissionedNodes`. Directories are immutable and shared by all nodes of a network. */
 const permitted = new WeakMap<MemberDirectory, string>();
 
-/** One entry a line, each once, in one order, so that the text changes only when a member does. */
+/**
+ * Renders a sorted, deduplicated JSON array with one entry per line, so that the text changes only with the members.
+ */
 function lines(urls: readonly string[]): string {
   const unique = [...new Set(urls)].sort();
   return unique.length === 0 ? '[]\n' : `[\n${unique.map((url) => `  ${JSON.stringify(url)}`).join(',\n')}\n]\n`;

@@ -5,14 +5,14 @@ import { takeVote } from './ballot.ts';
 
 const [a, b, c, d, joined, fresh, another] = ['a', 'b', 'c', 'd', 'e', '1', '2'].map((one) => `0x${one.repeat(40)}`);
 const first = [a!, b!, c!, d!];
-/** Two new nodes that still catch up tell the set of their last block; the one that is to go was voted in since. */
+/** Snapshots by node. Two new nodes are still syncing and return a set from before the subject was voted in. */
 const says: Record<string, { number: number; validators: string[] }> = {
   [joined!]: { number: 5000, validators: [...first, joined!] },
   [fresh!]: { number: 0, validators: first },
   [another!]: { number: 120, validators: first },
 };
 
-it('nodes that still catch up do not say that a validator is out', async () => {
+it('ignores the outdated validator sets of syncing nodes during a removal', async () => {
   const proposed: string[] = [];
   const doors = {
     consensus: async ({ address }: DoorTarget, method: string) => {

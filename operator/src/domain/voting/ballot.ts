@@ -10,15 +10,15 @@ import {
   type VoterAnswer,
 } from './decide.ts';
 
-/** A node of this cluster that may have a vote, and how to reach its door. */
+/** A hosted voter and the address of its gateway. */
 export interface VotingNode extends Omit<Voter, 'answer'> {
-  /** Absent while it has no pod with an address. */
+  /** Absent while the node has no pod with an IP. */
   readonly target?: DoorTarget | undefined;
 }
 
 type Doors = Pick<DoorClient, 'consensus'>;
 
-/** Snapshot as `istanbul_getSnapshot` gives it. */
+/** Result of `istanbul_getSnapshot`. */
 interface Snapshot {
   readonly number: number;
   readonly validators: readonly string[];
@@ -26,19 +26,19 @@ interface Snapshot {
 }
 
 export interface BallotRequest extends Pick<Ballot, 'goal' | 'confirmed'> {
-  /** Address of the node in question. */
+  /** Address of the node being voted on. */
   readonly subject: string;
   readonly voters: readonly VotingNode[];
 }
 
 interface AskedAnew extends BallotRequest {
-  /** A block that the chain has: who still catches up with it knows an older set, and is not heard. */
+  /** A known block height. Nodes that lag behind it have an outdated validator set and are ignored. */
   readonly block?: number | undefined;
 }
 
 /**
- * Asks all doors, decides, and gives or takes back votes where that is due.
- * @returns what was decided; proposals that could not be made are made by the next call.
+ * Polls all voters, decides, and makes or discards proposals accordingly.
+ * @returns the decision; the next call retries any proposal that failed
  */
 export async function takeVote(doors: Doors, request: AskedAnew, log: Logger): Promise<Decision> {
   const { voters, block = 0 } = request;
@@ -48,7 +48,7 @@ export async function takeVote(doors: Doors, request: AskedAnew, log: Logger): P
   return takeVoteBy(heard, doors, request, log);
 }
 
-/** What each node says of the set and of its own proposals. */
+/** Queries each node for its validator set and proposals. */
 export async function poll(doors: Doors, nodes: readonly VotingNode[], log: Logger): Promise<Voter[]> {
   return Promise.all(
     nodes.map(async ({ target, ...voter }) => {
@@ -57,7 +57,7 @@ export async function poll(doors: Doors, nodes: readonly VotingNode[], log: Logg
   );
 }
 
-/** The same by answers that are there already, where there are several questions. */
+/** Like `takeVote`, but with existing poll results, so that several votes can share one poll. */
 export async function takeVoteBy(
   voters: readonly Voter[],
   doors: Doors,
@@ -110,7 +110,10 @@ async function ask(doors: Doors, target: DoorTarget | undefined, log: Logger): P
   }
 }
 
-/** Validators outside this cluster are only known by what they propose; one door tells for all. */
+/**
+ * Lists the remote validators that proposed no recent block, the only sign of their health. One gateway is enough to
+ * query.
+ */
 async function idleElsewhere(
   doors: Doors,
   nodes: readonly VotingNode[],

@@ -40,7 +40,10 @@ function voter(own: string, set: string[], says: Says = {}): Voter {
   };
 }
 
-/** A network in which every validator runs here; `says` changes single ones, `more` are nodes outside the set. */
+/**
+ * Builds a ballot in which every validator is hosted. `overrides` changes single voters, and `more` adds nodes outside
+ * the set.
+ */
 function ballot(
   goal: Ballot['goal'],
   subject: string,
@@ -57,24 +60,24 @@ const FIVE = [A, B, C, D, E];
 const FOUR = [A, B, C, D];
 
 describe('voting a validator out', () => {
-  it('proposes at every validator that answers, itself included, and says who is missing', () => {
+  it('proposes on every responding validator, including the subject, and lists the missing voters', () => {
     const decision = decide(ballot('out', E, FIVE, { B: {}, [D]: { answers: false } }));
     expect(decision).toMatchObject({ kind: 'vote', progress: { needed: 3, missing: [D] } });
     expect(decision.kind === 'vote' && addresses(decision.propose)).toEqual([A, B, C, E]);
   });
 
-  it('proposes again where a restart took the proposal away, and only there', () => {
+  it('proposes again only on a validator that lost its proposal in a restart', () => {
     const voted = { proposals: { [E]: false } };
     const decision = decide(ballot('out', E, FIVE, { [A]: voted, [B]: voted, [C]: voted, [E]: voted }));
     expect(decision.kind === 'vote' && addresses(decision.propose)).toEqual([D]);
   });
 
-  it('turns a proposal of the other direction around', () => {
+  it('overrides an opposite proposal', () => {
     const decision = decide(ballot('out', E, FIVE, { [A]: { proposals: { [E]: true } } }));
     expect(decision.kind === 'vote' && addresses(decision.propose)).toContain(A);
   });
 
-  it('asks no organization that withholds its votes, takes back what it proposed, and lets the node vote on itself', () => {
+  it('discards proposals of a validator that withholds votes, but lets the subject vote on itself', () => {
     const decision = decide(
       ballot('out', E, FIVE, { [A]: { withholds: true, proposals: { [E]: false } }, [E]: { withholds: true } }),
     );
@@ -87,66 +90,70 @@ describe('voting a validator out', () => {
     const votes = [{ validator: D, address: E, authorize: false }];
     const here = [A, B].map((own) => voter(own, FIVE, { votes }));
     const decision = decide({ subject: E, goal: 'out', voters: here, idle: [], confirmed: false });
-    // C and D are elsewhere; D has voted.
+    // C and D are remote, and D has voted.
     expect(decision).toMatchObject({ kind: 'vote', progress: { needed: 3, given: [A, B, D], missing: [C, E] } });
   });
 
-  it('takes the proposals back once the set lacks it, and is done when nobody holds one', () => {
+  it('discards the proposals after the removal, and is done when none remain', () => {
     const held = decide(ballot('out', E, FOUR, { [B]: { proposals: { [E]: false } } }, [E]));
     expect(held.kind === 'settle' && addresses(held.discard)).toEqual([B]);
     expect(decide(ballot('out', E, FOUR, {}, [E]))).toEqual({ kind: 'done', set: FOUR });
   });
 
   it.each<[string, Ballot, object]>([
-    ['the set would be below four', ballot('out', D, FOUR), { kind: 'blocked', why: 'below-four' }],
-    ['the same with a word', { ...ballot('out', D, FOUR), confirmed: true }, { kind: 'vote' }],
     [
-      'another one is being voted out',
+      'is blocked when fewer than four validators would remain',
+      ballot('out', D, FOUR),
+      { kind: 'blocked', why: 'below-four' },
+    ],
+    ['goes below four when confirmed', { ...ballot('out', D, FOUR), confirmed: true }, { kind: 'vote' }],
+    [
+      'is blocked during another removal',
       ballot('out', F, [...FIVE, F], { [A]: { proposals: { [E]: false } } }),
       { kind: 'blocked', why: 'other-removal' },
     ],
     [
-      'another one is being voted out, with a word for this one',
+      'is blocked during another removal even when confirmed',
       { ...ballot('out', D, FOUR, { [A]: { proposals: { [C]: false } } }), confirmed: true },
       { kind: 'blocked', why: 'other-removal' },
     ],
     [
-      'another one is being voted in',
+      'proceeds while another validator is voted in',
       ballot('out', E, FIVE, { [A]: { proposals: { [F]: true } } }, [F]),
       { kind: 'vote' },
     ],
     [
-      'a proposal about one that is out already is no removal',
+      'ignores a leftover proposal about a validator that is already out',
       ballot('out', E, FIVE, { [A]: { proposals: { [F]: false } } }),
       { kind: 'vote' },
     ],
     [
-      'two others are down, so that the rest could not seal',
+      'is blocked when two others are down and the rest could not seal',
       ballot('out', F, [...FIVE, F], { [A]: { answers: false }, [B]: { answers: false } }),
       { kind: 'blocked', why: 'would-halt' },
     ],
     [
-      'two others answer and are far behind',
+      'is blocked when two others are far behind',
       ballot('out', F, [...FIVE, F], { [A]: { block: 50 }, [B]: { block: 50 } }),
       { kind: 'blocked', why: 'would-halt' },
     ],
     [
-      'two others in another cluster propose nothing',
+      'is blocked when two remote validators propose no blocks',
       { ...ballot('out', F, [...FIVE, F]), voters: [C, D, E, F].map((own) => voter(own, [...FIVE, F])), idle: [A, B] },
       { kind: 'blocked', why: 'would-halt' },
     ],
-    ['it is down itself', ballot('out', E, FIVE, { [E]: { answers: false } }), { kind: 'vote' }],
+    ['proceeds when the subject itself is down', ballot('out', E, FIVE, { [E]: { answers: false } }), { kind: 'vote' }],
     [
-      'no door answers',
+      'is unknown when no gateway responds',
       ballot('out', E, FIVE, Object.fromEntries(FIVE.map((own) => [own, { answers: false }]))),
       { kind: 'unknown' },
     ],
-    ['nobody is here to ask', { ...ballot('out', E, []), voters: [] }, { kind: 'unknown' }],
+    ['is unknown when there are no hosted voters', { ...ballot('out', E, []), voters: [] }, { kind: 'unknown' }],
   ])('%s', (_, input, expected) => {
     expect(decide(input)).toMatchObject(expected);
   });
 
-  it('takes its proposals back when two removals met, and one of them would end below four', () => {
+  it('discards its proposals when two concurrent removals would leave fewer than four', () => {
     const both = { proposals: { [D]: false, [E]: false } };
     const decision = decide(ballot('out', E, FIVE, { [A]: both, [B]: both }));
     expect(decision).toMatchObject({ kind: 'blocked', why: 'below-four' });
@@ -155,7 +162,7 @@ describe('voting a validator out', () => {
 });
 
 describe('voting a validator in', () => {
-  it('proposes at all validators and not at the node itself, then cleans up', () => {
+  it('proposes on all validators but not on the subject, then discards the proposals', () => {
     const start = decide(ballot('in', E, FOUR, {}, [E]));
     expect(start.kind === 'vote' && addresses(start.propose)).toEqual(FOUR);
     expect(start).toMatchObject({ progress: { needed: 3 } });
@@ -164,26 +171,26 @@ describe('voting a validator in', () => {
   });
 
   it.each([
-    ['a second one', [A], false],
-    ['a third one', [A, B], false],
-    ['a fourth one', [A, B, C], true],
-  ])('needs a word while the set stays below four: %s', (_, set, free) => {
+    ['second validator', [A], false],
+    ['third validator', [A, B], false],
+    ['fourth validator', [A, B, C], true],
+  ])('needs confirmation only while the set stays below four: %s', (_, set, free) => {
     const input = ballot('in', E, set, { [A]: { proposals: { [E]: true } } }, [E]);
     const decision = decide(input);
     expect(decision).toMatchObject(free ? { kind: 'vote' } : { kind: 'blocked', why: 'below-four' });
-    // One that was confirmed once, and is no longer, is taken back.
+    // Proposals made under a withdrawn confirmation are discarded.
     if (decision.kind === 'blocked') expect(addresses(decision.discard)).toEqual([A]);
     expect(decide({ ...input, confirmed: true })).toMatchObject({ kind: 'vote' });
   });
 
-  it('takes everything back when it is not wanted any more', () => {
+  it('discards all proposals when the vote is withdrawn', () => {
     const decision = decide(ballot('withdrawn', E, FOUR, { [C]: { proposals: { [E]: true } } }, [E]));
     expect(decision.kind === 'settle' && addresses(decision.discard)).toEqual([C]);
   });
 });
 
-describe('the set', () => {
-  it('is the one that most doors agree on: a single node may be behind, or lie', () => {
+describe('the agreed validator set', () => {
+  it('is the one that most nodes report, or the newest in a tie', () => {
     const doors = [voter(A, FIVE), voter(B, FIVE), voter(C, FOUR, { block: 999 })];
     expect(agreedSet(doors)).toEqual(FIVE);
     expect(agreedSet([voter(A, FIVE), voter(B, FOUR, { block: 101 })])).toEqual(FOUR);
@@ -216,8 +223,8 @@ const anyBallot: fc.Arbitrary<Ballot> = fc
     ),
   }));
 
-describe('whatever the doors say', () => {
-  it('a set below four, or one that could not seal, is never proposed without a word', () => {
+describe('a decision for arbitrary node responses', () => {
+  it('never proposes an unconfirmed set below four, or a set that could not seal', () => {
     fc.assert(
       fc.property(anyBallot, (input) => {
         const decision = decide(input);
@@ -241,7 +248,7 @@ describe('whatever the doors say', () => {
     );
   });
 
-  it('only validators of the set that consent vote, each once, and what is done leaves no proposal', () => {
+  it('proposes only on consenting validators in the set, once each, and is done only without proposals', () => {
     fc.assert(
       fc.property(anyBallot, (input) => {
         const decision = decide(input);

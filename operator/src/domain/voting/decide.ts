@@ -1,68 +1,71 @@
 import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 
-/** Smallest set of validators that tolerates a fault: n ≥ 3f + 1 with f = 1. */
+/** Smallest validator set that tolerates a fault: n ≥ 3f + 1 with f = 1. */
 export const SMALLEST_TOLERANT_SET = 4;
 
-/** Blocks that a validator may be behind the newest answer before it counts as silent. */
+/** Number of blocks that a validator may lag behind the newest response before it counts as not sealing. */
 export const LAGGING_BLOCKS = 8;
 
-/** One vote as a snapshot of the consensus lists it: cast in a block, not yet decided. Addresses in lower case. */
+/** A pending vote in a consensus snapshot, already cast in a block. Addresses are lowercase. */
 export interface CastVote {
   readonly validator: string;
   readonly address: string;
   readonly authorize: boolean;
 }
 
-/** What a validator says of the set and of its own proposals. */
+/** A node's view of the validator set, with its own proposals. */
 export interface VoterAnswer {
-  /** Block that the answer is about. */
+  /** Block number of the snapshot. */
   readonly block: number;
-  /** Lower-case addresses. */
+  /** Lowercase addresses. */
   readonly validators: readonly string[];
-  /** What it votes for in blocks that it proposes; in memory only, so a restart empties it. Lower-case address → authorize. */
+  /**
+   * Votes that the node casts in the blocks it proposes, from lowercase address to authorize. geth loses them on
+   * restart.
+   */
   readonly proposals: Readonly<Record<string, boolean>>;
   readonly votes: readonly CastVote[];
 }
 
-/** A node of this cluster that may have a vote. */
+/** A hosted node that may be able to vote. */
 export interface Voter {
   /** `namespace/name` of its QuorumNode. */
   readonly name: string;
   readonly organization: string;
-  /** Lower case. */
+  /** Lowercase. */
   readonly address: string;
-  /** Its organization gives no votes for now. */
+  /** Whether the node has the withhold-votes annotation. */
   readonly withholds: boolean;
-  /** Absent: its door did not answer. */
+  /** Absent if the node's gateway did not respond. */
   readonly answer?: VoterAnswer | undefined;
 }
 
-/** A question to the validators: shall this node be one of them. */
+/** Inputs to a vote on one node's membership in the validator set. */
 export interface Ballot {
-  /** Lower case. */
+  /** Lowercase address of the node being voted on. */
   readonly subject: string;
-  /** `withdrawn`: nobody wants a change any more. */
+  /** `withdrawn` means that no change is wanted, so existing proposals are discarded. */
   readonly goal: 'in' | 'out' | 'withdrawn';
   readonly voters: readonly Voter[];
-  /** Validators of other clusters that proposed no block lately, lower case. */
+  /** Lowercase addresses of remote validators that proposed no recent block. */
   readonly idle: readonly string[];
-  /** A person's word that the set may have fewer than four members after this change. */
+  /** Whether the user confirmed that the set may have fewer than four validators after this change. */
   readonly confirmed: boolean;
 }
 
 export interface Progress {
-  /** More than half of the set. */
+  /** Votes required: more than half of the set. */
   readonly needed: number;
-  /** Addresses whose vote stands in a block or is on its way to one. */
+  /** Validators whose vote is in a block or has been proposed. */
   readonly given: readonly string[];
-  /** Addresses in the set that have given none: unreachable, unwilling, or in other clusters. */
+  /** Validators that have not voted because they are unreachable, withholding or remote. */
   readonly missing: readonly string[];
 }
 
 export type Decision =
-  /** The set is as wanted, and nobody still votes about it. */
+  /** The set matches the goal, and no proposals remain. */
   | { readonly kind: 'done'; readonly set: readonly string[] }
-  /** The set is as wanted: a proposal that stayed would vote again one day. */
+  /** The set matches the goal. Remaining proposals must be discarded, or they would vote again later. */
   | { readonly kind: 'settle'; readonly set: readonly string[]; readonly discard: readonly Voter[] }
   | {
       readonly kind: 'vote';
@@ -71,22 +74,22 @@ export type Decision =
       readonly discard: readonly Voter[];
       readonly progress: Progress;
     }
-  /** No door answers, so the set is not known. */
+  /** No gateway responds, so the set is unknown. */
   | { readonly kind: 'unknown' }
   | {
       readonly kind: 'blocked';
       readonly why: 'below-four' | 'would-halt' | 'other-removal';
       readonly set: readonly string[];
-      /** Proposals of before that must not stand while it is blocked. */
+      /** Earlier proposals to discard while the vote is blocked. */
       readonly discard: readonly Voter[];
     };
 
 /**
- * What to do next about one node's seat among the validators. Nothing is remembered between two calls: proposals that a restart or an
- * epoch block took away are missing in the next answers, and are made again.
+ * Decides the next step of a vote on one node. It keeps no state: proposals lost to a restart or an epoch block are
+ * missing from the next responses and are made again.
  *
- * No set of fewer than four is ever proposed without a person's word, neither by a removal, with all that are being voted out already, nor by
- * a joining that leaves the set small. Nor is a removal when the members that seal would no longer be a quorum.
+ * A change that leaves fewer than four validators needs confirmation, counting removals already in progress. A removal
+ * is also blocked if the remaining sealing validators would not be a quorum.
  */
 export function decide(ballot: Ballot): Decision {
   const { subject, goal, voters } = ballot;
@@ -123,12 +126,12 @@ export function decide(ballot: Ballot): Decision {
   };
 }
 
-/** A chain of one that gets a second depends on both, and of three none may fail either. */
+/** Requires confirmation to grow to two or three validators, since such a chain halts if any one fails. */
 function objectionToJoining({ confirmed }: Ballot, set: readonly string[]): 'below-four' | undefined {
   return set.length + 1 < SMALLEST_TOLERANT_SET && !confirmed ? 'below-four' : undefined;
 }
 
-/** What speaks against a removal. */
+/** Returns the reason why a removal must not proceed, if any. */
 function objection(
   { subject, voters, idle, confirmed }: Ballot,
   set: readonly string[],
@@ -142,7 +145,7 @@ function objection(
         .map(([address]) => address),
     ),
   );
-  // One removal after the other, so that each is judged by the set that the one before left.
+  // Remove one validator at a time, so that each removal is checked against the set left by the previous one.
   if (leaving.size > 0 && !underWay) return 'other-removal';
   if (set.length - 1 - leaving.size < SMALLEST_TOLERANT_SET && !confirmed) return 'below-four';
   const rest = set.filter((address) => address !== subject);
@@ -157,7 +160,9 @@ function objection(
   return sealing < quorumSize(rest.length) ? 'would-halt' : undefined;
 }
 
-/** The set that most doors agree on; the one of the newest block when there is a tie. A single node may be behind, or lie. */
+/**
+ * Returns the validator set that most nodes report, since a single node may lag or lie. The newest block breaks a tie.
+ */
 export function agreedSet(answered: readonly Voter[]): string[] | undefined {
   const sets = new Map<string, { set: string[]; count: number; block: number }>();
   for (const { answer } of answered) {

@@ -12,7 +12,7 @@ const [alpha, bravo, charlie, delta, echo, foxtrot] = ['alpha', 'bravo', 'charli
 ) as [Party, Party, Party, Party, Party, Party];
 const addressesOf = (parties: readonly Party[]) => parties.map(({ identity }) => identity.address).sort();
 
-/** What the chain counts, what each validator here proposes, and with whom all are connected. */
+/** Fake chain state: the validator set, each hosted validator's proposals, and the connected peers. */
 let set: string[];
 let proposals: Record<string, Record<string, boolean>>;
 let connected: Party[];
@@ -65,7 +65,7 @@ beforeEach(() => {
 });
 
 describe('a validator that joins in another cluster', () => {
-  it('is proposed by the validators here once it is connected, except by those that withhold their votes', async () => {
+  it('is proposed once it is connected, by the hosted validators that do not withhold votes', async () => {
     const here = cluster([alpha, bravo, charlie], six);
     here.nodes.bravo = { annotations: { 'quorum-operator.io/withhold-votes': 'true' } };
     connected = five;
@@ -81,7 +81,7 @@ describe('a validator that joins in another cluster', () => {
     expect([held(foxtrot), here.condition]).toEqual([[], undefined]);
   });
 
-  it('is proposed only by a word that names it while the chain has fewer than four even with it', async () => {
+  it('needs a confirmation with its address while the set would stay below four', async () => {
     set = addressesOf([alpha, bravo]);
     const here = cluster([alpha, bravo], [alpha, bravo, charlie]);
     const { address } = charlie.identity;
@@ -101,7 +101,7 @@ describe('a validator that joins in another cluster', () => {
     expect(held(charlie)).toEqual(['alpha in', 'bravo in']);
   });
 
-  it('is proposed no longer when it is declared no longer', async () => {
+  it('has its proposals discarded when it is removed from the spec', async () => {
     const here = cluster([alpha, bravo], six);
     await here.look();
     expect(held(foxtrot)).toEqual(['alpha in', 'bravo in']);
@@ -112,13 +112,13 @@ describe('a validator that joins in another cluster', () => {
   });
 });
 
-describe('a validator elsewhere that is declared no longer', () => {
-  it('stays a peer until it is voted out, and is hung up on then', async () => {
+describe('a remote validator removed from the spec', () => {
+  it('stays a peer until it is voted out, and is then disconnected', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
     await here.look();
     expect(held(echo)).toEqual(['alpha out', 'bravo out']);
-    // Its organization is declared no longer, either.
+    // Its organization was removed from the spec too.
     expect(lists(here, echo)).toMatchObject({ organization: 'echo', validator: false, leaving: true });
     set = addressesOf([alpha, bravo, charlie, delta]);
     await here.look();
@@ -134,7 +134,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     expect(here.events.map(({ reason }) => reason)).toEqual(['VotedOut']);
   });
 
-  it('stays when it is declared again: the votes are taken back', async () => {
+  it('stays, with its proposals discarded, when it is declared again', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
     await here.look();
@@ -144,7 +144,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     expect(lists(here, echo)).not.toHaveProperty('leaving');
   });
 
-  it('goes below four only by a word that names it', async () => {
+  it('needs a confirmation with its address if fewer than four would remain', async () => {
     set = addressesOf([alpha, bravo, charlie, delta]);
     const here = cluster([alpha, bravo], [alpha, bravo, charlie, delta]);
     here.declare([alpha, bravo, charlie]);
@@ -165,7 +165,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     expect(held(delta)).toEqual(['alpha out', 'bravo out']);
   });
 
-  it('waits for another one, also for a QuorumNode that is being voted out', async () => {
+  it('waits for any other removal, including that of a QuorumNode', async () => {
     set = addressesOf(six);
     const here = cluster([alpha, bravo], six);
     here.declare([alpha, bravo, charlie, delta]);
@@ -186,7 +186,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     );
   });
 
-  it('loses its entry where nobody has a vote as well, once the others have voted it out', async () => {
+  it('loses its directory entry once voted out, even in a cluster without validators', async () => {
     const here = cluster([foxtrot], five);
     here.role = 'Member';
     here.declare([alpha, bravo, charlie, delta]);
@@ -198,7 +198,7 @@ describe('a validator elsewhere that is declared no longer', () => {
     expect(lists(here, echo)).toBeUndefined();
   });
 
-  it('keeps its entry while nobody here answers', async () => {
+  it('keeps its directory entry while no hosted node responds', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
     silent = ['alpha', 'bravo'];
@@ -209,7 +209,7 @@ describe('a validator elsewhere that is declared no longer', () => {
 });
 
 describe('a validator that was never declared in this Consortium', () => {
-  it('is told, and goes by a word alone; without the word its votes are taken back', async () => {
+  it('is reported, and is voted out only while a confirmation names it', async () => {
     set = addressesOf(six);
     const here = cluster([alpha, bravo], five);
     await here.look();
@@ -227,8 +227,8 @@ describe('a validator that was never declared in this Consortium', () => {
   });
 });
 
-describe('a validator with a QuorumNode here', () => {
-  it('is not voted out for being declared no longer', async () => {
+describe('a validator with a QuorumNode in this cluster', () => {
+  it('is not voted out merely because it was removed from the spec', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, charlie, delta, echo]);
     await here.look();
@@ -236,7 +236,7 @@ describe('a validator with a QuorumNode here', () => {
     expect(calls).toEqual([]);
   });
 
-  it('that went without a vote and is back keeps its seat', async () => {
+  it('stays in the set when it is recreated after a removal without a vote', async () => {
     const here = cluster([alpha, bravo], five);
     proposals = { alpha: { [bravo.identity.address]: false } };
     await here.look();
@@ -247,7 +247,7 @@ describe('a validator with a QuorumNode here', () => {
     expect(held(bravo)).toEqual(['alpha out']);
   });
 
-  it('that went without a vote is voted out by the others once it is declared no longer', async () => {
+  it('is voted out once its QuorumNode is gone and it is removed from the spec', async () => {
     const here = cluster([alpha, bravo, charlie], five);
     here.nodes.charlie = 'gone';
     await here.look();
@@ -255,7 +255,7 @@ describe('a validator with a QuorumNode here', () => {
     here.declare([alpha, bravo, delta, echo]);
     await here.look();
     expect(held(charlie)).toEqual(['alpha out', 'bravo out']);
-    // It is back and deleted once more, so its QuorumNode sees to the vote.
+    // It was recreated and deleted again, so the QuorumNode controller conducts the vote.
     here.nodes.charlie = { deletionTimestamp: '2026-03-01T12:00:00Z' };
     await here.look();
     expect(lock.take('demo', 'demo-charlie/validator')).toBe(true);
@@ -263,7 +263,7 @@ describe('a validator with a QuorumNode here', () => {
   });
 });
 
-describe('who is meant', () => {
+describe('the selection of validators to remove', () => {
   const ask = (validators: object[], change: Partial<Electorate> = {}) => {
     const { directory } = cluster([alpha, bravo], five);
     const declaring = consortium({ validators, organizations: organizationsOf(five) });
@@ -274,12 +274,12 @@ describe('who is meant', () => {
     parties.map(({ organization: name }) => ({ name, ...(name === 'charlie' ? { hosted: false, remote: {} } : {}) }));
   const here = [alpha, bravo].map(({ organization }) => ({ organization, node: 'validator' }));
 
-  it('is nobody while the key of a validator declared here is not known: it may be that of one that ran elsewhere', () => {
+  it("is empty while a hosted validator's key is unknown, since a remote validator may have moved here", () => {
     expect(ask([...here, { organization: 'echo', node: 'moved' }])).toEqual([]);
     expect(ask(here).map(({ subject }) => subject)).toEqual(addressesOf([charlie, delta, echo]));
   });
 
-  it('is neither of two nodes where the address of one is declared with the enode of the other', () => {
+  it('excludes both nodes when a declaration mixes the address of one with the enode of the other', () => {
     const enode = `enode://${charlie.identity.publicKey}@192.0.2.1:30303`;
     const { address } = delta.identity;
     const subjects = ask([...here, { organization: 'charlie', address, enode }]).map(({ subject }) => subject);

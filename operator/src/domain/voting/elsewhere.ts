@@ -4,39 +4,42 @@ import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereu
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import type { Ballot } from './decide.ts';
 
-/** On a Consortium: the address of a validator without a QuorumNode here that may go although fewer than four remain, or although it was never declared. */
+/**
+ * Consortium annotation with the address of a validator that has no QuorumNode in this cluster. It allows the removal
+ * even if fewer than four validators remain or it was never declared.
+ */
 export const CONFIRM_REMOVAL_ANNOTATION = 'quorum-operator.io/confirm-removal';
 
 /**
- * On a QuorumNode its own name, on a Consortium the address of a validator without a QuorumNode here: it may join although the chain has fewer than four
- * validators even with it.
+ * Annotation that lets a validator join a set that stays below four. The value is the QuorumNode's own name or, on a
+ * Consortium, the address of a validator without a QuorumNode in this cluster.
  */
 export const CONFIRM_JOINING_ANNOTATION = 'quorum-operator.io/confirm-joining';
 
-/** What is known of the validators when it is asked who of those without a QuorumNode here shall be one. Addresses in lower case. */
+/** Inputs for deciding the votes on validators that have no QuorumNode in this cluster. Addresses are lowercase. */
 export interface Electorate {
   readonly consortium: Pick<Consortium, 'metadata' | 'spec'>;
-  /** As it was stored last: it remembers who was declared before. */
+  /** The stored member directory, which records previously declared validators. */
   readonly directory: MemberDirectory;
-  /** QuorumNodes of the consortium in this cluster: these see to their own seats. */
+  /** The consortium's QuorumNodes in this cluster. The QuorumNode controller conducts their votes. */
   readonly nodes: readonly QuorumNode[];
-  /** Whom the chain counts. */
+  /** The current validator set. */
   readonly set: readonly string[];
-  /** What nodes here propose: address and whether it shall be one. */
+  /** Current proposals of the hosted nodes. */
   readonly proposals: readonly (readonly [address: string, authorize: boolean])[];
-  /** With whom a node here is connected. */
+  /** Addresses of the hosted nodes' connected peers. */
   readonly connected: ReadonlySet<string>;
 }
 
-/** A question to the validators here, and why it is not asked where it is not. */
+/** A vote for the hosted validators to take. `obstacle` explains why it is withheld. */
 export interface Question extends Pick<Ballot, 'subject' | 'goal' | 'confirmed'> {
   readonly obstacle?: 'not-connected' | 'never-declared' | undefined;
 }
 
 /**
- * What the declaration asks of the chain for validators that have no QuorumNode here: those of other clusters, and those whose QuorumNode went without
- * a vote. One that was declared once and is no longer is to go; one that nobody ever declared here may be of an imported network, or declared by
- * others first, so it goes only by a person's word.
+ * Lists the votes needed for validators without a QuorumNode in this cluster: remote ones, and those deleted without a
+ * vote. A validator removed from the spec is voted out. One that was never declared needs confirmation, because it may
+ * come from an imported network or have been declared in another cluster first.
  */
 export function questions(electorate: Electorate): Question[] {
   const { consortium, directory, set, proposals, connected } = electorate;
@@ -51,7 +54,7 @@ export function questions(electorate: Electorate): Question[] {
     const question = { subject, confirmed: word === subject };
     const seated = set.includes(subject);
     if (here.has(subject)) return { ...question, goal: 'withdrawn' };
-    // A validator that does not run would count against the network's fault tolerance at once.
+    // Vote in only a connected validator. One that is not running would immediately reduce fault tolerance.
     if (elsewhere.has(subject))
       return seated || connected.has(subject)
         ? { subject, goal: 'in', confirmed: joining === subject }
@@ -60,13 +63,16 @@ export function questions(electorate: Electorate): Question[] {
     if (left.includes(subject) || word === subject) return { ...question, goal: 'out' };
     return { ...question, goal: 'withdrawn', obstacle: seated ? 'never-declared' : undefined };
   };
-  // Of a node that went without a vote and is back, nobody wants the removal any more.
+  // Withdraw the removal of a node that was deleted without a vote and then recreated.
   const returned = proposals.flatMap(([subject, authorize]) => (!authorize && staying.has(subject) ? subject : []));
   const others = [...elsewhere, ...left, ...set, ...proposals.map(([subject]) => subject)];
   return [...new Set([...returned, ...others.filter((subject) => !here.has(subject))])].sort().map(ask);
 }
 
-/** Addresses of all QuorumNodes, and of those that nobody deletes. One that was just made is known by its name alone. */
+/**
+ * Returns the addresses of all QuorumNodes, and of those not being deleted. A new node without a status is looked up by
+ * name.
+ */
 function nodesHere({ nodes, directory }: Electorate): Record<'here' | 'staying', ReadonlySet<string>> {
   const members = allNodes(directory);
   const known = nodes.flatMap(({ metadata, status }) => {
@@ -79,8 +85,8 @@ function nodesHere({ nodes, directory }: Electorate): Record<'here' | 'staying',
 }
 
 /**
- * Addresses of all declared validators.
- * @returns undefined while that of one hosted here is not known: it may be any of those that seem to be declared no longer.
+ * Returns the addresses of all declared validators.
+ * @returns undefined while a hosted validator's address is unknown, because it could be one that appears to be removed
  */
 function declaredAddresses(
   { spec }: Electorate['consortium'],
@@ -95,7 +101,7 @@ function declaredAddresses(
   return new Set(addresses.flat().filter((address) => address !== undefined));
 }
 
-/** Where somebody wrote the address of one node and the enode of another, neither is meant to go. */
+/** Counting the enode's address as declared protects both nodes if a declaration mixes up address and enode. */
 function addressOfEnode(enode: string | undefined): string | undefined {
   const parsed = enode === undefined ? undefined : parseEnode(enode);
   return parsed && identityOfPublicKey(parsed.publicKey).address;

@@ -1,11 +1,11 @@
 /**
- * One removal at a time in a consortium: two that begin at once would each see a set that the other is about to shrink. It bridges the
- * moment until the first proposals can be read from the nodes, which outlast a restart of this process.
+ * Allows one removal at a time per consortium, because concurrent removals would each see a set that the other is about
+ * to shrink. It only has to last until the first proposals are visible on the nodes, which survive an operator restart.
  */
 export class RemovalLock {
   readonly #holders = new Map<string, string>();
 
-  /** @returns false when another node of the consortium is being voted out. */
+  /** @returns false if another node of the consortium is being voted out */
   take(consortium: string, node: string): boolean {
     const holder = this.#holders.get(consortium);
     if (holder !== undefined && holder !== node) return false;
@@ -13,7 +13,7 @@ export class RemovalLock {
     return true;
   }
 
-  /** Gives back what the node holds, if anything. */
+  /** Releases the lock if the node holds it. */
   release(node: string): void {
     for (const [consortium, holder] of this.#holders) if (holder === node) this.#holders.delete(consortium);
   }

@@ -3,12 +3,12 @@ import type { ControllerDeps } from '../deps.ts';
 import { doorTarget } from '../workload/door-target.ts';
 import type { VotingNode } from './ballot.ts';
 
-/** On a validator's QuorumNode: its organization gives no votes, for joining or leaving, while this is there. */
+/** Annotation on a validator's QuorumNode that stops it from voting other nodes in or out. */
 export const WITHHOLD_VOTES_ANNOTATION = 'quorum-operator.io/withhold-votes';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
-/** The nodes of a consortium in this cluster that are, were or may become validators. */
+/** Selects the hosted nodes that are or may become validators. */
 export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
   return witnesses(
     informers,
@@ -16,7 +16,9 @@ export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]):
   );
 }
 
-/** The same with those that never vote, which know the set as well: a cluster may have members alone. */
+/**
+ * Lists all hosted nodes with an address. Members also know the validator set, and a cluster may have no validators.
+ */
 export function witnesses(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
   return nodes
     .filter(({ status }) => status?.address !== undefined)
@@ -29,5 +31,5 @@ export function witnesses(informers: Informers, nodes: readonly QuorumNode[]): V
     }));
 }
 
-/** Keeps a validator's QuorumNode, and with it the running node, until the network has voted it out. */
+/** Finalizer that keeps a validator's QuorumNode and pod until it has been voted out. */
 export const VOTE_OUT_FINALIZER = 'quorum-operator.io/vote-out';

@@ -3,7 +3,10 @@ import type { VotingReason } from '../reasons/voting.ts';
 import { type Decision, type Progress, SMALLEST_TOLERANT_SET } from './decide.ts';
 import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type Question } from './elsewhere.ts';
 
-/** `2 votes (alpha, bravo), 3 required, no vote from delta`. Organizations by name, unknown validators by address. */
+/**
+ * Formats a vote's progress, such as `2 votes (alpha, bravo), 3 required, no vote from delta`. Unknown validators
+ * appear by address.
+ */
 export function progressText({ needed, given, missing }: Progress, organizations: ReadonlyMap<string, string>): string {
   const named = (addresses: readonly string[]) =>
     addresses
@@ -16,21 +19,26 @@ export function progressText({ needed, given, missing }: Progress, organizations
   return `${votes}, ${needed} required${none}`;
 }
 
-/** Why a declared validator is not voted in, and what to do. @param command that says the person's word */
+/**
+ * Explains that a join needs confirmation because the set stays small.
+ * @param command the kubectl command that confirms it
+ */
 export function tooFewText(validators: number, command: string): string {
   return `the validator set would grow to ${validators + 1}, and a network with fewer than ${SMALLEST_TOLERANT_SET} validators tolerates no failure. If more validators will follow, or this size is intended, confirm: ${command}`;
 }
 
-/** What stands in the way of a validator's seat, or is on its way. */
+/** Progress or obstacle of one validator's vote. */
 export interface Finding {
   readonly reason: VotingReason;
   readonly message: string;
 }
 
-/** What a question was answered with; `locked-out`: it was not asked, because another validator is being voted out. */
+/** Outcome of a vote. `locked-out` means that it was skipped because another validator is being voted out. */
 export type Answer = Decision | { readonly kind: 'locked-out' };
 
-/** How it stands with one validator that has no QuorumNode here; undefined when there is nothing left to do. */
+/**
+ * Describes the vote on a validator that has no QuorumNode in this cluster. Returns undefined if nothing is left to do.
+ */
 export function findingOf(
   question: Question,
   answer: Answer,
@@ -96,7 +104,7 @@ function blocked(
   }
 }
 
-/** What needs a person comes first. */
+/** Reasons that need user action come first. */
 const URGENCY: readonly VotingReason[] = [
   'RemovalNeedsConfirmation',
   'JoiningNeedsConfirmation',
@@ -108,7 +116,7 @@ const URGENCY: readonly VotingReason[] = [
   'RemovalWaiting',
 ];
 
-/** Condition of a Consortium; there only while the chain's validators elsewhere are others than it declares. */
+/** Consortium condition, present only while the chain's remote validators differ from the declared ones. */
 export const VALIDATORS_AGREED = 'ValidatorsAgreed';
 
 export function agreement(findings: readonly Finding[]): Omit<NewCondition, 'observedGeneration'> | undefined {

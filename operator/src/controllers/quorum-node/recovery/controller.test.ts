@@ -27,7 +27,7 @@ import { Recovery } from './controller.ts';
 const log = pino({ level: 'silent' });
 const others = (name: string) => organizations.filter((one) => one !== name).map((one) => identities[one].publicKey);
 
-/** What each organization's validator says; undefined: its door does not answer. */
+/** Gateway status of each organization's validator. Undefined means that the gateway is unreachable. */
 let says: Record<string, Partial<NodeStatus> | undefined>;
 let sealing: 'True' | 'False';
 let startedAt: Record<string, string>;
@@ -36,20 +36,20 @@ let events: EventNote[];
 let conditions: Condition[];
 let deleted: string[];
 let dialled: string[];
-/** Revision that each StatefulSet gives a new pod; pods run `one`. */
+/** Update revision of each StatefulSet. The pods run revision `one`. */
 let revisions: Record<string, string>;
-/** What the caches do not show yet of them. */
+/** Update revisions that the API server has but the caches do not show yet. */
 let newest: Record<string, string>;
-/** A pod that is deleted comes back at once. */
+/** Whether a deleted pod is recreated immediately. */
 let comesBack: boolean;
 let lease: KubeObject | undefined;
-/** Milliseconds by which the operator's clock is ahead of those of all nodes. */
+/** Offset of the operator's clock ahead of the nodes' clocks, in milliseconds. */
 let ahead: number;
-/** Milliseconds that the API server takes to read it. */
+/** Latency of reading the Lease, in milliseconds. */
 let leaseTakes: number;
 let nodeChanges: Record<string, { spec?: object; status?: object }>;
 let told: object;
-/** Further nodes, in a namespace that is not prepared. */
+/** Extra nodes in a namespace that is not prepared. */
 let strays: KubeObject[];
 
 const status = (name: string, change: Partial<NodeStatus> = {}) =>
@@ -131,7 +131,7 @@ const consortium = (change: Record<string, unknown> = {}): Consortium & KubeObje
   return { ...demo, status: { ...told, conditions } } as unknown as Consortium & KubeObject;
 };
 
-/** Looks every five seconds, as long as told. */
+/** Reconciles every five simulated seconds for the given duration. */
 async function watch(recovery: Recovery, seconds: number, change: Record<string, unknown> = {}): Promise<void> {
   for (let passed = 0; passed <= seconds; passed += 5) {
     await recovery.look(consortium(change), log);
@@ -151,15 +151,15 @@ beforeEach(() => {
   startedAt = Object.fromEntries(organizations.map((name) => [name, '2026-03-01T10:00:00Z']));
 });
 
-describe('a chain that stands still', () => {
-  it('asks no door while every node has recent blocks', async () => {
+describe('halt recovery', () => {
+  it('queries no gateway while every node has recent blocks', async () => {
     sealing = 'True';
     says = {};
     expect(await new Recovery(deps).look(consortium(), log)).toEqual({ kind: 'done' });
     expect(conditions).toEqual([]);
   });
 
-  it('for want of validators: they are named, and nothing is restarted', async () => {
+  it('names the missing validators and restarts nothing when a quorum is not running', async () => {
     for (const gone of ['charlie', 'delta']) says[gone] = undefined;
     for (const up of ['alpha', 'bravo'] as const) {
       const peer = up === 'alpha' ? 'bravo' : 'alpha';
@@ -172,7 +172,7 @@ describe('a chain that stands still', () => {
     expect(reasonsOf()).toEqual(['ValidatorsMissing']);
   });
 
-  it('for want of connections: nodes are told to dial, and nothing is restarted', async () => {
+  it('reconnects partitioned validators and restarts nothing', async () => {
     const pairs: Record<string, keyof typeof identities> = {
       alpha: 'bravo',
       bravo: 'alpha',
@@ -187,10 +187,10 @@ describe('a chain that stands still', () => {
     expect(deleted).toEqual([]);
   });
 
-  it('although a quorum is connected: those that stayed are restarted one by one, until a block follows', async () => {
+  it('restarts the validators that stayed up one by one until a block follows', async () => {
     for (const back of ['charlie', 'delta']) startedAt[back] = new Date(now - 20_000).toISOString();
     const recovery = new Recovery(deps);
-    await watch(recovery, 15); // the round of those that stayed ends in 17 s, and may bring a block
+    await watch(recovery, 15); // the survivors' round ends in 17 s and may produce a block
     expect(deleted).toEqual([]);
     await watch(recovery, 5);
     expect(deleted).toEqual(['alpha-validator-0']);
@@ -206,7 +206,7 @@ describe('a chain that stands still', () => {
     expect(reasonsOf()).toEqual(['ChainHalted', 'RecoveryRestart', 'RecoveryRestart', 'BlocksArrive']);
   });
 
-  it('and a node in a namespace that is not prepared, which hides nobody: they are restarted all the same', async () => {
+  it('still restarts validators when another node is in an unprepared namespace', async () => {
     strays = [quorumNode({}, { name: 'stray', namespace: 'a', uid: 'stray' }) as unknown as KubeObject];
     comesBack = true;
     await watch(new Recovery(deps), 45);
@@ -214,13 +214,13 @@ describe('a chain that stands still', () => {
     expect(deleted).toEqual(['alpha-validator-0']);
   });
 
-  it('paused: it is told what would help, and nothing is restarted', async () => {
+  it('restarts nothing while rollouts are paused, and names the pause in an event', async () => {
     await watch(new Recovery(deps), 60, { rollout: { paused: true } });
     expect(deleted).toEqual([]);
     expect(events.some(({ message }) => message.includes('spec.rollout.paused'))).toBe(true);
   });
 
-  it('what passes within seconds is not told', async () => {
+  it('does not report a halt that ends within seconds', async () => {
     for (const gone of ['charlie', 'delta']) says[gone] = undefined;
     for (const up of ['alpha', 'bravo']) says[up] = status(up, { peerIds: [] });
     const recovery = new Recovery(deps);
@@ -231,19 +231,19 @@ describe('a chain that stands still', () => {
     expect(conditions).toEqual([]);
   });
 
-  it('only by the clock of the operator, which is ahead, does so for nobody: nothing is told or restarted', async () => {
+  it("reports and restarts nothing when only the operator's clock is ahead", async () => {
     ahead = 120_000;
     const recovery = new Recovery(deps);
     for (let looks = 0; looks < 30; looks += 1) {
       const blockTime = (now - ahead) / 1000 - 2;
-      // one node catches up, for which the others are looked at
+      // One node is catching up, which triggers the check.
       for (const name of organizations) says[name] = status(name, name === 'delta' ? {} : { blockTime });
       await watch(recovery, 0);
     }
     expect([events, deleted]).toEqual([[], []]);
   });
 
-  it('a chain without a first block has not begun, which is no halt', async () => {
+  it('does not treat a chain without a first block as halted', async () => {
     for (const name of organizations) says[name] = status(name, { blockNumber: 0 });
     await watch(new Recovery(deps), 60);
     expect(events).toEqual([]);
@@ -251,11 +251,11 @@ describe('a chain that stands still', () => {
   });
 });
 
-describe('an imported chain that is idle', () => {
+describe('an idle imported chain', () => {
   const change = { genesis: { import: { genesis: '{}' } } };
   const consensus = [{ block: 0, blockPeriodSeconds: 5, emptyBlockPeriodSeconds: 60, requestTimeoutSeconds: 10 }];
 
-  it('is left alone by the times of its genesis, and as long as these are not known', async () => {
+  it('counts as halted only by the timing of its genesis, and never while that is unknown', async () => {
     const every = (seconds: number) => {
       for (const name of organizations) says[name] = status(name, { blockTime: now / 1000 - seconds });
     };
@@ -278,14 +278,14 @@ describe('restarts that do not help', () => {
   });
   const restartsOfAll = () => events.filter(({ message }) => message.includes('together')).length;
 
-  it('end after two of all at once, with a word to a person, until a block has come', async () => {
+  it('stop with HaltPersists after two restarts of all validators, until a new block arrives', async () => {
     await watch(new Recovery(deps), 1200);
     expect(deleted).toHaveLength(4 + 2 * 4);
     expect(restartsOfAll()).toBe(2);
     expect(progress()).toMatchObject({ status: 'False', reason: 'HaltPersists' });
     expect(reasonsOf().filter((reason) => reason === 'HaltPersists')).toHaveLength(1);
-    lease = undefined; // given back by the controller of the node
-    // An operator that was restarted knows it, too.
+    lease = undefined; // released by the QuorumNode controller
+    // A restarted operator does not resume the restarts.
     await watch(new Recovery(deps), 600);
     expect(deleted).toHaveLength(12);
 
@@ -298,12 +298,12 @@ describe('restarts that do not help', () => {
   });
 });
 
-describe('a validator that waits in a late round', () => {
+describe('a validator stuck in a late round', () => {
   beforeEach(() => {
     comesBack = true;
   });
 
-  it('is not restarted where it would come back with another template, also when the cache does not show that yet', async () => {
+  it('is not restarted if that would change its template, even when the cache lags', async () => {
     revisions = { alpha: 'two' };
     newest = { bravo: 'two' };
     const recovery = new Recovery(deps);
@@ -314,7 +314,7 @@ describe('a validator that waits in a late round', () => {
     expect(deleted).toEqual(['charlie-validator-0']);
   });
 
-  it('is not restarted while it is suspended or paused, which is told once', async () => {
+  it('is not restarted while suspended or paused, which is reported once', async () => {
     nodeChanges = {
       alpha: { spec: { suspend: true } },
       bravo: { spec: { rollout: { paused: true } } },
@@ -326,7 +326,7 @@ describe('a validator that waits in a late round', () => {
     expect(held[0]!.message).toMatch(/demo-alpha\/alpha-validator \([^)]*spec\.suspend/);
   });
 
-  it('waits for the node that a roll-out restarts, and not for one that waits for a person', async () => {
+  it("waits for the holder of the rollout lock, unless that node's rollout has failed", async () => {
     lease = {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
@@ -342,7 +342,7 @@ describe('a validator that waits in a late round', () => {
     expect(lease.spec.holderIdentity).toBe('demo-delta/delta-validator');
   });
 
-  it('is back before the next one is restarted, unless that takes minutes', async () => {
+  it('gets two minutes to come back before the next validator is restarted', async () => {
     const recovery = new Recovery(deps);
     while (deleted.length === 0) await watch(recovery, 0);
     says.alpha = undefined;
@@ -355,14 +355,14 @@ describe('a validator that waits in a late round', () => {
     expect(deleted).toEqual(['alpha-validator-0', 'bravo-validator-0']);
   });
 
-  it('holds the lock of roll-outs while it is restarted', async () => {
+  it('holds the rollout lock during its restart', async () => {
     await watch(new Recovery(deps), 45);
     expect(deleted).toEqual(['alpha-validator-0']);
     expect(lease?.spec.holderIdentity).toBe('demo-alpha/alpha-validator');
   });
 });
 
-describe('a chain with validators in other clusters, too, whose operators restart theirs', () => {
+describe('a halted chain with validators in other clusters', () => {
   const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
   const spanning = {
     organizations: [...organizations.map((name) => ({ name })), { name: 'echo', hosted: false, remote: { enodes } }],
@@ -375,16 +375,16 @@ describe('a chain with validators in other clusters, too, whose operators restar
   beforeEach(() => {
     comesBack = true;
     for (const name of organizations) says[name] = status(name, { validators });
-    now += 30_000; // nobody is stopped any more in the turn that runs
+    now += 30_000; // skip the rest of the current turn's restart window
   });
 
-  it('has each restarted in its turn', async () => {
+  it('has each hosted validator restarted in its turn', async () => {
     const order = inTurn();
     await watch(new Recovery(deps), 300, spanning);
     expect(deleted).toEqual(order.map((name) => `${name}-validator-0`));
   });
 
-  it('has nobody restarted whose turn is over when the lock is taken', async () => {
+  it('has no validator restarted if its turn expires while the lock is acquired', async () => {
     const [first] = inTurn();
     now = turnOf(first!) * 1000 - 60_000;
     const recovery = new Recovery(deps);

@@ -28,29 +28,29 @@ import { rejectionOf } from '../../../runtime/rejection.ts';
 import { type Diagnosis, diagnose, RESTARTS_OF_ALL, type WatchedValidator } from './decide.ts';
 import { type Found, words } from './words.ts';
 
-/** Seconds between two looks at a chain that stands still. */
+/** Requeue delay while the chain is halted, in seconds. */
 const LOOK_AGAIN = 5;
 
-/** What was seen of a consortium's chain while it stood still. */
+/** In-memory state of one consortium's halt. */
 interface Halt {
-  /** Reason that was told last. */
+  /** Reason last reported. */
   reason?: string;
-  /** What was found last, and since when. */
+  /** Current diagnosis and when it was first made. */
   found?: { readonly reason: string; readonly since: number };
   quorumSince?: Date;
-  /** When a restart was asked for last; the caches show it a moment later. */
+  /** Time of the last restart, in epoch milliseconds. The caches show a restart only later. */
   actedAt: number;
-  /** `namespace/name` of the nodes that were restarted then. */
+  /** `namespace/name` of the nodes in the last restart. */
   restarted: readonly string[];
-  /** How often all were restarted at once. */
+  /** Number of times that all validators were restarted together. */
   restartsOfAll: number;
-  /** For which pod the roll-out lock was taken last. */
+  /** Node and pod for which recovery last took the rollout lock. */
   locked?: Pick<Holder, 'node' | 'pod'>;
-  /** What was told last of why nothing is restarted. */
+  /** Last reported reason why nothing is restarted. */
   hindrance?: string;
 }
 
-/** A pod that is to be restarted. */
+/** A pod to restart. */
 interface Candidate {
   /** `namespace/name` of its QuorumNode. */
   readonly node: string;
@@ -58,17 +58,17 @@ interface Candidate {
   readonly uid: string;
 }
 
-/** Seconds that something has to last before it is told. */
+/** Time that a halt must last before it is reported. */
 const LASTING_SECONDS = 15;
 
-/** Seconds that the caches have to show a restart. */
+/** Time allowed for the caches to show a restart. */
 const ACTED_SECONDS = 15;
-/** Seconds in which nobody else is restarted while one that was is still away. It may not come back: its machine may be lost. */
+/** Maximum wait for a restarted validator before restarting the next. It may never return if its host is lost. */
 const AWAY_SECONDS = 120;
 
 /**
- * Finds out why a chain stands still, tells it, and ends what restarts can end.
- * @param lock the one that roll-outs take
+ * Creates the controller that diagnoses and reports a halted chain, and restarts validators if that can end the halt.
+ * @param lock restart lock shared with rollouts
  */
 export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock): Controller {
   const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
@@ -91,7 +91,7 @@ function consortiumKey({ spec }: KubeObject): Key[] {
   return spec?.consortiumRef?.name ? [{ name: spec.consortiumRef.name }] : [];
 }
 
-/** One consortium's way out of a halt, step by step. */
+/** Recovers halted chains, one step per reconcile. */
 export class Recovery {
   readonly #deps: ControllerDeps;
   readonly #lock: ConsortiumLock;
@@ -110,14 +110,14 @@ export class Recovery {
   async look(consortium: Consortium & KubeObject, log: Logger): Promise<Outcome> {
     const { name } = consortium.metadata;
     if (consortium.metadata.deletionTimestamp || consortium.spec.suspend) return this.forget(name);
-    // Without the times of an imported genesis nobody can tell an idle chain from one that stands still.
+    // Without the timing of an imported genesis, an idle chain cannot be distinguished from a halted one.
     if (consortium.spec.genesis.import && !consortium.status?.genesis?.consensus) return this.forget(name);
     const nodes = nodesOf(this.#deps.informers.of<KubeObject>(QUORUMNODES), name);
     const stale = nodes.some(({ status }) => {
       const sealing = getCondition(status?.conditions as Condition[] | undefined, 'Sealing');
       return sealing?.status === 'False' || (sealing?.status === 'Unknown' && this.#halts.has(name));
     });
-    // While every node has recent blocks no door is asked for this.
+    // Query no gateway while every node has recent blocks.
     if (!stale && !this.#halts.has(name) && !isToldHalted(consortium)) return { kind: 'done' };
     const watched = await this.#watch(consortium);
     const halt = this.#halts.get(name) ?? {
@@ -154,13 +154,13 @@ export class Recovery {
     return { kind: 'requeue', afterSeconds: LOOK_AGAIN };
   }
 
-  /** What each validator here says, and who the validators are. */
+  /** Queries every hosted node, and returns their states and the validator set that most of them report. */
   async #watch(consortium: Consortium & KubeObject): Promise<{
     watched: WatchedValidator[];
     validators: string[];
-    /** Highest block that one of them has. */
+    /** Highest block reported. */
     head: number | undefined;
-    /** The time by most of their machines and this one. */
+    /** Median of the nodes' and the operator's clocks. */
     clock: Date;
     names: ReadonlyMap<string, string>;
   }> {
@@ -205,7 +205,10 @@ export class Recovery {
     return { watched, validators: agreed, head: heads.length > 0 ? Math.max(...heads) : undefined, clock, names };
   }
 
-  /** The same in every namespace that is prepared; a node may be in one that is not. */
+  /**
+   * Reads the member directory from any node's namespace. All prepared namespaces have the same one, and unprepared
+   * ones have none.
+   */
   #directory(consortium: string, nodes: readonly QuorumNode[]): MemberDirectory | undefined {
     const configMaps = this.#deps.informers.of(CONFIGMAPS);
     const name = objectNames.members(consortium);
@@ -215,7 +218,7 @@ export class Recovery {
     return text === undefined ? undefined : parseDirectory(text);
   }
 
-  /** @param isAway one that was restarted last has not come back yet */
+  /** @param isAway whether a validator from the last restart is still down */
   async #act(
     consortium: Consortium & KubeObject,
     halt: Halt,
@@ -238,7 +241,7 @@ export class Recovery {
     if (!(await this.#take(consortium, halt, pods[0]!))) {
       return log.info({ nodes: step.nodes }, 'The recovery restart is waiting for the rollout lock');
     }
-    // The API server may have taken its time.
+    // The turn may have expired during the API requests.
     if (step.until !== undefined && this.#deps.now() > step.until) return;
     halt.actedAt = now;
     if (step.all) halt.restartsOfAll += 1;
@@ -257,7 +260,7 @@ export class Recovery {
     await Promise.all(pods.map(({ key, uid }) => this.#deps.client.delete(PODS, key, { uid })));
   }
 
-  /** An event on why nothing is restarted, when it says something new. */
+  /** Emits an event that explains why nothing is restarted, unless the reason is unchanged. */
   #hinder(consortium: Consortium & KubeObject, halt: Halt, why: string): void {
     if (halt.hindrance === why) return;
     halt.hindrance = why;
@@ -265,7 +268,10 @@ export class Recovery {
     this.#deps.events.event(consortium, { type: 'Warning', reason: haltReasons.ChainHalted, message });
   }
 
-  /** The node's pod, if it comes back as it is. The cache may not show yet what a roll-out just gave its StatefulSet. */
+  /**
+   * Returns the node's pod if a restart would keep its template. Reads the StatefulSet from the API server, because the
+   * cache may lag behind a rollout.
+   */
   async #candidate(node: string): Promise<Candidate | []> {
     const { namespace, name } = parseKey(node);
     const key = { namespace: namespace!, name: podName(name) };
@@ -276,8 +282,9 @@ export class Recovery {
   }
 
   /**
-   * Takes the lock of roll-outs for the first pod that is restarted; the controller of its node gives it back. Whoever has it is being restarted, drained or
-   * copied, and is waited for, but not one whose roll-out waits for a person.
+   * Takes the rollout lock for the first pod to restart, whose QuorumNode controller later releases it. Waits for
+   * another holder, unless that node is gone, suspended or failed.
+   * @returns whether the restart may proceed
    */
   async #take({ metadata }: Consortium & KubeObject, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
     const holder = await this.#lock.holder(metadata.name);
@@ -293,7 +300,7 @@ export class Recovery {
     return !found || found.spec.suspend === true || found.status?.rollout?.phase === 'Failed';
   }
 
-  /** geth dials a lost peer twice a minute; told to add it, it dials at once. */
+  /** Adds every member as a peer on every node. geth then dials immediately instead of twice a minute. */
   async #connect(consortium: string, log: Logger): Promise<void> {
     const { informers, doors } = this.#deps;
     const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), consortium);
@@ -308,7 +315,7 @@ export class Recovery {
     log.debug({ asked: results.length }, 'Asked the nodes to connect to each other');
   }
 
-  /** Condition and event, when they say something new. */
+  /** Writes condition ChainProgressing, and emits an event when its reason changes. */
   async #tell(
     consortium: Consortium & KubeObject,
     halt: Halt,
@@ -322,7 +329,7 @@ export class Recovery {
     if (found.status === 'True' && before?.status !== 'False') return;
     const now = this.#deps.now().getTime();
     if (halt.found?.reason !== found.reason) halt.found = { reason: found.reason, since: now };
-    // What passes while pods start is no news.
+    // Ignore brief halts, such as those while pods start.
     if (found.status === 'False' && now - halt.found.since < LASTING_SECONDS * 1000) return;
     if (halt.reason !== found.reason && before?.reason !== found.reason) {
       const type = found.status === 'True' ? 'Normal' : 'Warning';
@@ -353,20 +360,20 @@ function isToldHalted({ status }: Consortium): boolean {
   return getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION)?.status === 'False';
 }
 
-/** Restarts of all did not help, which an operator that was restarted itself knows from the condition. */
+/** Whether restarts of all validators have failed. Read from the condition, so that it survives an operator restart. */
 function isExhausted({ status }: Consortium): boolean {
   const condition = getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION);
   return condition?.reason === haltReasons.HaltPersists;
 }
 
-/** Whose word it is that the node is not restarted. */
+/** Names the setting that forbids restarting the node, if any. */
 function heldBack(consortium: Consortium, node: QuorumNode): string | undefined {
   if (consortium.spec.rollout?.paused === true) return 'spec.rollout.paused is true';
   if (node.spec.suspend === true) return "the node's spec.suspend is true";
   return node.spec.rollout.paused === true ? "the node's spec.rollout.paused is true" : undefined;
 }
 
-/** A pod that is deleted comes back with the newest template, which may be one with which another node did not come up. */
+/** Refuses a restart that would apply a newer template, on which another node may have failed. */
 function changesWithRestart(statefulSet: KubeObject | undefined, pod: KubeObject | undefined): string | undefined {
   const same = statefulSet !== undefined && pod !== undefined && podRevision(statefulSet, pod) === 'current';
   return same ? undefined : 'a restart would apply a change that has not been rolled out to it yet';

@@ -7,7 +7,7 @@ const NOW = new Date('2026-03-01T12:00:00Z');
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 const addresses = ['0xa', '0xb', '0xc', '0xd'];
 
-/** Four validators that are connected with each other, up for an hour; the last block is ten minutes old. */
+/** One of four fully connected validators that have run for an hour. The last block is ten minutes old. */
 const validator = (index: number, change: Partial<WatchedValidator> = {}): WatchedValidator => ({
   name: `demo/${index}`,
   address: addresses[index]!,
@@ -30,33 +30,33 @@ const halted: HaltInput = {
   maxRequestTimeoutSeconds: 30,
 };
 const down = { up: false, startedAt: undefined, lastBlock: undefined, peers: [] };
-/** Came back half a minute ago, when the chain stood still already. */
+/** Restarted during the halt. */
 const back = { startedAt: ago(90) };
 
 const cases: [string, Partial<HaltInput>, object][] = [
   [
-    'blocks arrive',
+    'is alive while blocks arrive',
     { watched: four({ lastBlock: ago(3) }, { lastBlock: ago(2) }, { lastBlock: ago(2) }, { lastBlock: ago(2) }) },
     { kind: 'alive', behind: [] },
   ],
   [
-    'one node does not get them',
+    'is alive with one node behind when only that node has no recent block',
     { watched: four(undefined, { lastBlock: ago(2) }, { lastBlock: ago(2) }, { lastBlock: ago(2) }) },
     { kind: 'alive', behind: ['demo/0'] },
   ],
-  ['nobody answers', { watched: four(down, down, down, down) }, { kind: 'unknown' }],
+  ['is unknown when no gateway responds', { watched: four(down, down, down, down) }, { kind: 'unknown' }],
   [
-    'two are down',
+    'names the missing validators when two of four are down',
     { watched: four({ peers: ['0xb'] }, { peers: ['0xa'] }, down, down) },
     { kind: 'validators-missing', missing: ['0xc', '0xd'], needed: 3 },
   ],
   [
-    'one is down and another does not answer us, but its peers see it',
+    'counts an unreachable validator as running when its peers are connected to it',
     { watched: four({ peers: ['0xb', '0xc'] }, { peers: ['0xa', '0xc'] }, down, down) },
     { kind: 'no-agreement' },
   ],
   [
-    'all run and nobody is connected with the others',
+    'reports a partition when no connected group is a quorum',
     { watched: four({ peers: ['0xb'] }, { peers: ['0xa'] }, { peers: ['0xd'] }, { peers: ['0xc'] }) },
     {
       kind: 'disconnected',
@@ -68,18 +68,18 @@ const cases: [string, Partial<HaltInput>, object][] = [
     },
   ],
   [
-    'they are connected by way of one another',
+    'counts validators as connected through other validators',
     { watched: four({ peers: ['0xb'] }, { peers: ['0xc'] }, { peers: ['0xd'] }, { peers: [] }) },
     { kind: 'no-agreement' },
   ],
   // Rounds end 6 s after the last block, then 14, 30, 60, 90 and so on.
   [
-    'a quorum came together: the next round of those that stayed comes soon',
+    "waits when the survivors' next round starts soon after a quorum returns",
     { quorumSince: ago(5) },
     { step: { kind: 'wait', seconds: 8 } },
   ],
   [
-    'the same, seen for the first time, with ten seconds to the next round',
+    'waits for a round that is ten seconds away when the quorum is first observed',
     {
       quorumSince: undefined,
       watched: four({ lastBlock: ago(620) }, ...[1, 2, 3].map(() => ({ lastBlock: ago(620) }))),
@@ -87,85 +87,85 @@ const cases: [string, Partial<HaltInput>, object][] = [
     { step: { kind: 'wait', seconds: 18 } },
   ],
   [
-    'that round brought no block',
+    'restarts a survivor when the next round produced no block',
     { quorumSince: ago(39) },
     { step: { kind: 'restart', nodes: ['demo/0'], all: false } },
   ],
   [
-    'without a cap the next round is minutes away: nobody waits for it',
+    'does not wait for the next round when the timeout is uncapped',
     { quorumSince: ago(9), maxRequestTimeoutSeconds: undefined },
     { step: { kind: 'restart', nodes: ['demo/0'], all: false } },
   ],
   [
-    'too few stayed to take the others with them: nobody waits for their round',
+    'does not wait for the next round when too few validators stayed up',
     { quorumSince: ago(9), watched: four({ startedAt: ago(3600) }, back, back, back) },
     { step: { kind: 'restart', nodes: ['demo/0'], all: false } },
   ],
   [
-    'two are back, two have stayed: one of these is restarted',
+    'restarts one survivor when two stayed up and two returned',
     { watched: four(undefined, undefined, back, back) },
     { step: { kind: 'restart', nodes: ['demo/0'], all: false } },
   ],
   [
-    'the restart is given time',
+    'waits for a restart to take effect',
     { watched: four({ startedAt: ago(20) }, undefined, back, back) },
     { step: { kind: 'wait', seconds: 20 } },
   ],
   [
-    'then the next one',
+    'restarts the next survivor when the first restart did not help',
     { watched: four({ startedAt: ago(45) }, undefined, back, back) },
     { step: { kind: 'restart', nodes: ['demo/1'], all: false } },
   ],
   [
-    'all were restarted one by one: that is given more time',
+    'waits longer after every validator was restarted once',
     { watched: four({ startedAt: ago(100) }, { startedAt: ago(50) }, back, back) },
     { step: { kind: 'wait', seconds: 10 } },
   ],
   [
-    'and only then all at once',
+    'restarts all together when single restarts did not help',
     {
       watched: four({ startedAt: ago(200) }, { startedAt: ago(130) }, { startedAt: ago(300) }, { startedAt: ago(300) }),
     },
     { step: { kind: 'restart', nodes: ['demo/0', 'demo/1', 'demo/2', 'demo/3'], all: true } },
   ],
   [
-    'the same again, which is given twice the time',
+    'waits twice as long after the first restart of all',
     { restartsOfAll: 1, watched: four(...[1, 2, 3, 4].map(() => ({ startedAt: ago(100) }))) },
     { step: { kind: 'wait', seconds: 20 } },
   ],
   [
-    'restarts of all did not help twice: that is for a person',
+    'gives up after two restarts of all',
     { restartsOfAll: 2, watched: four(...[1, 2, 3, 4].map(() => ({ startedAt: ago(300) }))) },
     { step: { kind: 'exhausted' } },
   ],
   [
-    'one must not be restarted: the next one is',
+    'skips a validator that is held back',
     { watched: four({ heldBack: 'it is paused' }) },
     { step: { kind: 'restart', nodes: ['demo/1'], all: false } },
   ],
   [
-    'none of those that stayed may be restarted',
+    'reports when every survivor is held back',
     { watched: four({ heldBack: 'it is paused' }, back, back, back) },
     { step: { kind: 'held', nodes: [{ name: 'demo/0', why: 'it is paused' }] } },
   ],
   [
-    'those that stayed are in other clusters: they have their turns before all here are restarted',
+    'waits for the turns of remote survivors before restarting all',
     { takesTurns: true, watched: [validator(0, back), validator(1, back)] },
     { step: { kind: 'wait', seconds: 150 } },
   ],
   [
-    'nobody was away: survivors are restarted all the same, one at a time',
+    'restarts one validator at a time even if none was down',
     {},
     { step: { kind: 'restart', nodes: ['demo/0'], all: false } },
   ],
 ];
 
-describe('a chain that stands still', () => {
+describe('the diagnosis of a halt', () => {
   it.each(cases)('%s', (_, change, expected) => {
     expect(diagnose({ ...halted, ...change })).toMatchObject(expected);
   });
 
-  it('no more are restarted at a time than are tolerated to be down', () => {
+  it('restarts at most as many validators at once as the network tolerates losing', () => {
     const seven = ['0x1', '0x2', '0x3', '0x4', '0x5', '0x6', '0x7'];
     const watched = seven.map((address, index) => ({ ...validator(0), name: `demo/${index}`, address, peers: seven }));
     const { step } = diagnose({ ...halted, validators: seven, watched }) as unknown as { step: { nodes: string[] } };
@@ -173,23 +173,26 @@ describe('a chain that stands still', () => {
   });
 });
 
-/** Operators of one chain, each with some of its validators, and when they look. */
+/** Simulation of several operators that each host some validators of one chain. */
 interface Scene {
-  /** Operator of each validator. */
+  /** Index of each validator's operator. */
   readonly homes: readonly number[];
-  /** Operators that are gone. */
+  /** Operators that are down. */
   readonly gone: readonly number[];
   readonly takesTurns: boolean;
-  /** Seconds by which the clock of each operator is wrong. */
+  /** Clock error of each operator, in seconds. */
   readonly clocks: readonly number[];
-  /** Seconds from a decision to the end of geth, and from there to its return. */
+  /** Seconds from a restart decision to geth's exit (`delay`), and from the exit to its return (`away`). */
   readonly delay: () => number;
   readonly away: () => number;
-  /** Seconds from the begin of all turns to that of the halt. */
+  /** Start of the halt relative to the turn schedule, in seconds. */
   readonly offset: number;
 }
 
-/** A chain that no restart brings to life again, so that all of them are seen: by time, validator and operator. */
+/**
+ * Simulates a halt that no restart ends. Returns every restart, and the most clusters that had a validator down at
+ * once.
+ */
 function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Scene, seconds: number) {
   const begin = Date.UTC(2026, 2, 1) / 1000 + offset;
   const all = homes.map((home, index) => ({ home, address: `0x${index}`, from: 0, until: begin - 3600 }));
@@ -233,15 +236,15 @@ function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Scen
   return { seen, together };
 }
 
-describe('operators of several clusters whose chain stands still', () => {
+describe('operators of a halted chain that spans clusters', () => {
   const prompt = { clocks: [0, 0], delay: () => 2, away: () => 15, offset: 0, gone: [], homes: [0, 0, 1, 1] };
 
-  it('restart validators in the same moment if none has to wait for its turn, and never with turns', () => {
+  it('restart validators simultaneously without turns, and never with turns', () => {
     expect(restarts({ ...prompt, takesTurns: false }, 300).together).toBe(2);
     expect(restarts({ ...prompt, takesTurns: true }, 1800).together).toBe(1);
   });
 
-  it('have each restarted in bounded time, also when the other operators are gone; then all of one cluster at once', () => {
+  it('restart each validator in bounded time and then a whole cluster, even if other operators are down', () => {
     const scene = fc.record({
       homes: fc.array(fc.integer({ min: 0, max: 2 }), { minLength: 4, maxLength: 7 }),
       clocks: fc.array(fc.integer({ min: -5, max: 5 }), { minLength: 3, maxLength: 3 }),

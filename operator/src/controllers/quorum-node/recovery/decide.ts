@@ -2,56 +2,59 @@ import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quo
 import { endOfRound } from '../../../domain/consensus/rounds.ts';
 import { haltedTurnsSeconds, nextHaltedTurn } from '../../../domain/rollout/pace.ts';
 
-/** A validator whose door this operator can ask. */
+/** A validator whose gateway this operator can query. */
 export interface WatchedValidator {
   /** `namespace/name` of its QuorumNode. */
   readonly name: string;
-  /** Lower case. */
+  /** Lowercase. */
   readonly address: string;
-  /** geth answers. */
+  /** Whether geth responds. */
   readonly up: boolean;
-  /** Since when its geth runs; undefined while it does not. */
+  /** Start time of geth. Undefined while it is not running. */
   readonly startedAt?: Date | undefined;
-  /** Time of its last block. */
+  /** Timestamp of its latest block. */
   readonly lastBlock?: Date | undefined;
-  /** Addresses of the nodes that it is connected to, lower case. */
+  /** Lowercase addresses of its connected peers. */
   readonly peers: readonly string[];
-  /** Why its pod must not be restarted, as the end of a sentence; undefined: it may be. */
+  /** Reason why the pod must not be restarted, as a sentence fragment. Undefined if it may be. */
   readonly heldBack?: string | undefined;
 }
 
 export interface HaltInput {
   readonly now: Date;
-  /** The time by most machines, against which blocks are old: where `now` alone runs ahead, no chain stands still. Default: now. */
+  /**
+   * Median time of the hosts, used for block age so that a fast operator clock is not taken for a halt. Defaults to
+   * `now`.
+   */
   readonly clock?: Date | undefined;
-  /** Addresses of the chain's validators, lower case; empty: nobody tells. */
+  /** Lowercase addresses of the validator set. Empty if unknown. */
   readonly validators: readonly string[];
   readonly watched: readonly WatchedValidator[];
-  /** Age of the last block, seconds, up to which the chain lives. */
+  /** Maximum age of the last block for the chain to count as alive. */
   readonly freshSeconds: number;
-  /** Since when a quorum of validators is up and connected; undefined while it was not when last looked. */
+  /** Time since which a quorum has been up and connected. Undefined if there was none at the last reconcile. */
   readonly quorumSince?: Date | undefined;
-  /** Longest pause between two blocks of a chain that goes on. */
+  /** Longest interval between blocks on a healthy chain. */
   readonly blockPeriodSeconds: number;
   readonly requestTimeoutSeconds: number;
-  /** Cap of the round time-out; undefined: it doubles without end. */
+  /** Cap on the round timeout. If undefined, the timeout doubles without limit. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
-  /** How often all were restarted at once since the last block. */
+  /** Number of times that all validators were restarted together since the last block. */
   readonly restartsOfAll?: number | undefined;
-  /** Operators of other clusters restart validators, too, so that each is restarted in its turn only. */
+  /** Whether operators in other clusters also restart validators, so that each may restart only in its turn. */
   readonly takesTurns?: boolean | undefined;
 }
 
 export type Diagnosis =
-  /** Blocks arrive. `behind`: nodes that do not get them. */
+  /** Blocks arrive. `behind` lists the nodes that do not receive them. */
   | { readonly kind: 'alive'; readonly behind: readonly string[] }
-  /** Nobody answers, so nothing is known. */
+  /** No node reports a validator set and a block. */
   | { readonly kind: 'unknown' }
-  /** Fewer than a quorum of validators run; those that do can only wait. */
+  /** Fewer than a quorum of validators are running, so restarts cannot help. */
   | { readonly kind: 'validators-missing'; readonly missing: readonly string[]; readonly needed: number }
-  /** A quorum runs, and its members are not connected. */
+  /** A quorum is running but partitioned. */
   | { readonly kind: 'disconnected'; readonly groups: readonly (readonly string[])[]; readonly needed: number }
-  /** A quorum runs and is connected, and agrees on no block. */
+  /** A quorum is running and connected, but agrees on no block. */
   | {
       readonly kind: 'no-agreement';
       readonly step:
@@ -60,36 +63,38 @@ export type Diagnosis =
             readonly kind: 'restart';
             readonly nodes: readonly string[];
             readonly all: boolean;
-            /** End of the turn: later they must not be stopped. */
+            /** End of the turn, after which the nodes must not be stopped. */
             readonly until?: Date | undefined;
           }
-        /** Restarts would help, and these must not be restarted. */
+        /** Restarts would help, but these nodes must not be restarted. */
         | { readonly kind: 'held'; readonly nodes: readonly { readonly name: string; readonly why: string }[] }
-        /** All were restarted, more than once, and no block followed: this is no matter of rounds. */
+        /** Repeated restarts of all validators produced no block, so the cause is not diverging rounds. */
         | { readonly kind: 'exhausted' };
     };
 
-/** Seconds in which a restart shows its effect: a new pod, synchronisation, a round with its time-out. */
+/** Time for a restart to take effect: a new pod, syncing, and one round with its timeout. */
 const EFFECT_SECONDS = 40;
-/** Seconds that a chain may take to go on by itself before a restart is faster: that takes about as long, and may fail. */
+/** Longest wait for the chain to resume by itself. A restart takes about as long, and may fail. */
 const PATIENCE_SECONDS = 30;
-/** How often all are restarted at once in one halt: what that does not end, no restart ends. */
+/** Maximum number of restarts of all validators in one halt. Further restarts would not help. */
 export const RESTARTS_OF_ALL = 2;
-/** Clocks of machines may differ by this much, seconds. */
+/** Tolerated clock skew between hosts. */
 const CLOCK_SECONDS = 10;
 
 /**
- * What keeps a chain from going on, and what to do about it.
+ * Diagnoses a halted chain and chooses the next step.
  *
- * A validator that stayed up while the others were away waits in a late round, with a time-out that grew with each one; those that
- * come back begin at the first. When the time-outs of more than f survivors end, the others join them in the next round, and a block follows: with a cap that is
- * soon, and a restart would only take one of them away; without one it may be as far off as the halt is old. Then a restart takes a survivor back to the
- * first round. So survivors are restarted when waiting takes longer or did not help, no more at a time than the network tolerates to be down, each
- * time with a wait for the effect; and all at once only when every one of them was restarted and it did not help. After the second time, which comes after
- * twice the wait, a person has to find out what keeps them apart.
+ * A survivor, a validator that stayed up while others were down, is in a late round with a long timeout. Returning
+ * validators start in the first round. Once more than f survivors time out, the others join their next round and a
+ * block follows. With a capped timeout that happens soon, and a restart would only remove a survivor. Without a cap it
+ * can take as long as the halt has lasted, and a restart resets a survivor to the first round.
  *
- * With validators in other clusters one is restarted in its turn only, and all here at once in the turn of one of them, after everybody had one. Turns go by
- * the clock: those of an operator that is gone pass.
+ * So survivors are restarted if waiting is slower or did not help, at most f at a time, with a pause for the effect.
+ * All validators are restarted together only after each was restarted alone. A second attempt follows after twice the
+ * wait, and then the user must intervene.
+ *
+ * With validators in other clusters, each restarts only in its turn. All hosted ones restart together in the turn of
+ * one of them, after every validator has had a turn. Turns follow the clock, so a dead operator blocks no other.
  */
 export function diagnose(input: HaltInput): Diagnosis {
   const { watched, validators, now, clock = now } = input;
@@ -112,7 +117,7 @@ export function diagnose(input: HaltInput): Diagnosis {
   return { kind: 'no-agreement', step: nextStep(input, answering, newest) };
 }
 
-/** Validators that reach each other, by way of others where need be; the largest group first. */
+/** Groups the validators that are connected directly or through each other, largest group first. */
 function connectedGroups(present: readonly string[], answering: readonly WatchedValidator[]): string[][] {
   const links = answering.flatMap(({ address, peers }) => peers.map((peer) => [address, peer] as const));
   const rest = new Set(present);
@@ -142,11 +147,11 @@ function nextStep(input: HaltInput, answering: readonly WatchedValidator[], newe
   const stayed = seats.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SECONDS * 1000);
   const started = seats.filter((seat) => !stayed.includes(seat)).map(({ startedAt }) => startedAt!.getTime());
   const lastStart = started.length > 0 ? Math.max(...started) : undefined;
-  // A round, in which those that are back and those that stayed may meet by themselves.
+  // Allow one round in which returning validators and survivors may converge by themselves.
   const meeting = stayed.length > tolerated ? secondsToNextRound(input, newest, quorumSince) : 0;
   const patience = meeting <= PATIENCE_SECONDS ? meeting : 0;
   const waits = [patience + requestTimeoutSeconds + 4 - since(quorumSince.getTime())];
-  // Turns leave time for it, and who waited longer would miss the next one.
+  // With turns, the schedule already leaves this pause, and waiting longer would miss the next turn.
   if (!takesTurns && lastStart !== undefined && lastStart > quorumSince.getTime()) {
     waits.push(EFFECT_SECONDS - since(lastStart));
   }
@@ -171,7 +176,7 @@ function nextStep(input: HaltInput, answering: readonly WatchedValidator[], newe
   return { kind: 'restart', nodes: all ? names : [next.name], all, until: new Date(next.until * 1000) };
 }
 
-/** Seconds from a moment of a halt to the end of the round in which validators are that were up all the time. */
+/** Returns the seconds from `moment` to the end of the survivors' current round. */
 function secondsToNextRound(input: HaltInput, newest: number, moment: Date): number {
   const standing = (moment.getTime() - newest) / 1000 - input.blockPeriodSeconds;
   return endOfRound(input, standing) - standing;

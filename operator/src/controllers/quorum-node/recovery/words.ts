@@ -1,7 +1,7 @@
 import { haltReasons } from '../../../domain/reasons/consortium.ts';
 import type { Diagnosis } from './decide.ts';
 
-/** What condition ChainProgressing says. */
+/** Contents of condition ChainProgressing. */
 export interface Found {
   readonly status: 'True' | 'False';
   readonly reason: (typeof haltReasons)[keyof typeof haltReasons];
@@ -16,8 +16,8 @@ const persists: Found = {
 };
 
 /**
- * A diagnosis in a person's words; undefined when nothing is known.
- * @param names node and organization by lower-case address
+ * Converts a diagnosis to the ChainProgressing condition. Returns undefined for an unknown diagnosis.
+ * @param names node and organization by lowercase address
  */
 export function words(diagnosis: Diagnosis, names: ReadonlyMap<string, string>): Found | undefined {
   const named = (addresses: readonly string[]) =>

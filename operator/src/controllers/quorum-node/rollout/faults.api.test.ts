@@ -39,7 +39,7 @@ const doors = new SealingDoors();
 
 let client: KubeClient;
 let proxy: FaultProxy;
-/** Pods by node, in the order in which they were made; and the most that were away at one moment. */
+/** UIDs of each node's pods in creation order. `away` is the largest number of nodes that had no pod at once. */
 const made = new Map<string, string[]>(names.map((name) => [name, []]));
 let away = 0;
 let played = true;
@@ -56,10 +56,13 @@ const broken = () =>
     doors,
   );
 
-/** In the place of the StatefulSet's controller and the kubelet: templates get revisions, missing pods are made, and geth runs in them. */
+/**
+ * Stands in for the StatefulSet controller and the kubelet: assigns revisions, creates missing pods and marks them
+ * running.
+ */
 async function play(): Promise<void> {
   while (played) {
-    // All at one moment: one that is made here may be back before the next one goes.
+    // Read all pods first, because a pod created below may be back before the next one is deleted.
     const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
     away = Math.max(away, names.filter((name, index) => !pods[index] && made.get(name)!.length > 0).length);
     for (const name of names) {
@@ -80,7 +83,7 @@ async function play(): Promise<void> {
   }
 }
 
-/** The revision by which a node may keep what it served with. */
+/** Stores the template as a ControllerRevision, from which the operator reads a node's previous template. */
 async function remember(name: string, revision: string, { spec }: KubeObject): Promise<void> {
   if (await client.get(CONTROLLERREVISIONS, { namespace, name: revision })) return;
   await client.create(CONTROLLERREVISIONS, {
@@ -93,7 +96,7 @@ async function remember(name: string, revision: string, { spec }: KubeObject): P
 }
 
 async function makePod(name: string, statefulSet: KubeObject, updateRevision: string): Promise<void> {
-  // A real pod is away for a while.
+  // Simulate the time that a real pod takes to be recreated.
   await sleep(300);
   const pod = podOf(statefulSet);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
@@ -110,12 +113,12 @@ async function makePod(name: string, statefulSet: KubeObject, updateRevision: st
   });
 }
 
-/** Another image for both nodes. */
+/** Sets the image of both nodes. */
 async function change(image: string): Promise<void> {
   for (const name of names) await client.patch(QUORUMNODES, { namespace, name }, { spec: { image } });
 }
 
-/** Every node runs the image, serves, and says so; then each was restarted once, and never both at the same time. */
+/** Waits until both nodes serve with the image, then checks that each restarted once and never both at once. */
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
   await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
   expect(away, 'nodes that were away at one moment').toBeLessThanOrEqual(1);
@@ -174,14 +177,14 @@ afterAll(async () => {
   await client.close();
 });
 
-describe('a roll-out survives', () => {
-  it('the end of the operator after each of its writes', async () => {
+describe('a rollout', () => {
+  it('completes when the operator is repeatedly killed after a few writes', async () => {
     const before = restarts();
     await change('test.local/quorum:killed');
     const isWrite = ({ method, path }: SeenRequest) => method !== 'GET' && !path.includes('/events');
     let lives = 0;
     for (; lives < 60 && !(await isComplete('test.local/quorum:killed')); lives += 1) {
-      // One to five writes of each life pass; from then on nothing does, as if the process were gone.
+      // Each operator instance gets one to five writes. Every later request fails, as if the process had died.
       const allowed = 1 + (lives % 5);
       let written = 0;
       proxy.fault = (request) => {
@@ -203,7 +206,7 @@ describe('a roll-out survives', () => {
     await complete('test.local/quorum:killed', before);
   }, 300_000);
 
-  it('two operators that believe both to be the one', async () => {
+  it('completes when two operators both act as leader', async () => {
     const before = restarts();
     const operators = await Promise.all([broken(), broken()]);
     await change('test.local/quorum:two');
@@ -211,7 +214,7 @@ describe('a roll-out survives', () => {
     await Promise.all(operators.map((operator) => operator.stop()));
   }, 120_000);
 
-  it('an API server that is away for a minute in the middle of it', async () => {
+  it('completes after a one-minute outage of the API server', async () => {
     const before = restarts();
     const operator = await broken();
     await change('test.local/quorum:away');

@@ -13,8 +13,8 @@ import type { NodeObservation } from '../observation.ts';
 import { imagesGiven, imagesOf } from './roll-back.ts';
 
 /**
- * The other nodes of the consortium in this cluster, as a decision about this one sees them.
- * @param operator the images that it gives to nodes
+ * Summarizes the consortium's other hosted nodes for decisions about `node`.
+ * @param operator source of the default images
  */
 export function otherNodes(
   deps: Pick<ControllerDeps, 'informers'>,
@@ -34,7 +34,7 @@ export function otherNodes(
     });
 }
 
-/** @param images that it is to run, unless a node did not come up with them */
+/** @param images the node's requested images, or undefined if a node has failed with them */
 function otherNode(
   node: QuorumNode,
   pod: KubeObject | undefined,
@@ -45,7 +45,7 @@ function otherNode(
   const terminating = pod?.metadata.deletionTimestamp !== undefined;
   const ready = pod !== undefined && podIsReady(pod);
   const outdated = pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';
-  // Its StatefulSet gets new images in its turn, which comes while it serves, or says that it waits.
+  // New images reach a StatefulSet only in the node's turn, which it can get while it serves or waits for the rollout.
   const changes = pod !== undefined && images !== undefined && imagesGiven(statefulSet) !== images;
   const { status, reason } = getCondition(conditions, 'Ready') ?? {};
   // A rejected write makes a serving node not Ready. It keeps its place, so that new images still reach a member before any validator.
@@ -69,7 +69,7 @@ function otherNode(
   };
 }
 
-/** Nobody may wait for its turn: a person holds it back, or has to help it first. */
+/** Whether the node is suspended, paused, deleted or stalled, so that other nodes must not wait for its turn. */
 function isHeld(node: QuorumNode, conditions: Condition[] | undefined): boolean {
   return (
     node.spec.suspend === true ||

@@ -8,9 +8,9 @@ const REJECTED = 'A write was rejected; see condition Applied.';
 type Record = NonNullable<QuorumNodeStatus['rollout']>;
 
 /**
- * How far the roll-out is, for the status. A node that starts for the first time has none: there is nothing that it was before.
- * @param ready the node serves with what it runs
- * @param rejected a write was rejected, so the rollout is not complete
+ * Builds `status.rollout`. Returns undefined during a node's first start.
+ * @param ready whether the node serves with its current pod
+ * @param rejected whether a write was rejected, which leaves the rollout incomplete
  */
 export function rolloutRecord(
   observation: NodeObservation,
@@ -22,9 +22,9 @@ export function rolloutRecord(
   const { node, pod } = observation;
   const before = node.status?.rollout;
   if (!before && !ready && (decision.kind === 'none' || decision.kind === 'underway')) return undefined;
-  // Until something else is asked for, what failed is what there is to say, and by it the template of before is kept.
+  // Keep the rollback record until the spec changes, because it is what pins the previous template.
   if (before && isRolledBack(observation)) return before;
-  // A pod that has to start again by itself is no roll-out.
+  // A pod that restarts by itself does not start a rollout.
   const isHeld = rejected && decision.kind === 'none';
   const wasHeld = before?.message === REJECTED;
   if (before && !ready && decision.kind === 'none' && !isHeld && !wasHeld) return before;
@@ -60,11 +60,11 @@ function phaseOf(decision: Rollout): Pick<Record, 'phase' | 'message'> {
   }
 }
 
-/** What it did not come up with stands until it comes up, or something else is asked for. */
+/** Records the template that failed. The record stays until the node comes up or the spec changes. */
 function failure(observation: NodeObservation, decision: Rollout, before: Record | undefined): Record['failed'] {
   const template = templateKey(observation);
   const failed = decision.kind === 'failed' || (decision.kind === 'underway' && decision.returnedFrom !== undefined);
-  // One that keeps the template of before tells nothing about what is asked for.
+  // A failure on the previous template is no evidence against the requested one.
   if (failed && !observation.kept) return { template, images: imagesOf(observation) };
   return decision.kind !== 'none' && before?.failed?.template === template ? before.failed : undefined;
 }

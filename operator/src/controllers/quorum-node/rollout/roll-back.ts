@@ -10,7 +10,7 @@ import { gethImage, podSettingsOf } from '../observation.ts';
 
 type Asked = Pick<NodeObservation, 'node' | 'operator'>;
 
-/** The images that a node is to run, in one word by which nodes are compared. */
+/** Returns the node's requested images as one comparable string. */
 export function imagesOf(observation: Asked): string {
   return imagesWord({
     geth: gethImage(observation as NodeObservation) ?? '',
@@ -18,34 +18,33 @@ export function imagesOf(observation: Asked): string {
   });
 }
 
-/** The images that a StatefulSet was given, in the same word. */
+/** Returns the images that a StatefulSet was built for, in the format of `imagesOf`. */
 export function imagesGiven(statefulSet: KubeObject | undefined): string {
   return statefulSet?.metadata.annotations?.[IMAGES_ANNOTATION] ?? imagesIn(statefulSet?.spec?.template?.spec);
 }
 
-/** A pod's template, as far as it is looked at here. */
 export interface PodTemplate {
   readonly spec: KubeObject['spec'];
 }
 
-/** The same of the `spec` of a pod. */
+/** Returns the images in a pod spec, in the format of `imagesOf`. */
 export function imagesIn(spec: KubeObject['spec']): string {
   const all: { name: string; image?: string }[] = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
   return imagesWord({ geth: image('geth'), sidecar: image('door') });
 }
 
-/** Digest of what people ask for of the pod; certificates and the like are renewed without a change of it. */
+/** Hashes the user's settings for the pod. Certificate renewals and similar changes do not affect the hash. */
 export function templateKey(observation: Asked): string {
   const { extraArgs, resources, gcMode, logging } = observation.node.spec;
-  // Spread, so that a node without pod settings keeps the digest that its status has.
+  // Spread below, so that a node without pod settings keeps the hash already in its status.
   const pod = podSettingsOf(observation);
   const { tracing } = observation.node.spec.rpc;
   const asked = { extraArgs, resources, gcMode, logging, ...pod, ...(tracing?.enabled ? { tracing } : {}) };
   return shortHash(stableJson({ images: imagesOf(observation), ...asked }));
 }
 
-/** The node was returned to what it ran before, and is still asked for what it did not come up with. */
+/** Whether the node was rolled back and its spec still requests the template that failed. */
 export function isRolledBack(observation: Asked): boolean {
   const { spec, status } = observation.node;
   return (
@@ -56,8 +55,8 @@ export function isRolledBack(observation: Asked): boolean {
 }
 
 /**
- * Gives the StatefulSet the template with which the node served last.
- * @returns false when that is not known any more, or is what it has already.
+ * Restores the template with which the node last served.
+ * @returns false if that template is no longer available or is already in place
  */
 export async function rollBack(
   deps: Pick<ControllerDeps, 'client' | 'applier'>,
@@ -84,7 +83,10 @@ export async function rollBack(
   return true;
 }
 
-/** The template of one of the node's ControllerRevisions, which hold it as a patch; undefined when that is gone. */
+/**
+ * Reads a pod template from one of the node's ControllerRevisions, which store it as a patch. Returns undefined if the
+ * revision is gone.
+ */
 export async function templateOf(
   client: Pick<ControllerDeps['client'], 'list'>,
   { metadata }: QuorumNode,

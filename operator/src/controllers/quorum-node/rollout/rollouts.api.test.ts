@@ -67,7 +67,10 @@ const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
 const starting = { waiting: { reason: 'ContainerCreating' } };
 const crashing = { waiting: { reason: 'ImagePullBackOff', message: 'Back-off pulling image "no:such"' } };
 
-/** In the place of the StatefulSet's controller and the kubelet: a pod of the newest template, in which geth is so. */
+/**
+ * Stands in for the StatefulSet controller and the kubelet: creates a pod from the current template with geth in the
+ * given state.
+ */
 async function makePod(name: string, geth: object, revision: string): Promise<void> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': revision };
@@ -87,7 +90,7 @@ async function podStatus(name: string, geth: object): Promise<void> {
   });
 }
 
-/** In the place of the StatefulSet's controller: it has seen the template, and calls it so. */
+/** Stands in for the StatefulSet controller: records the current template as revision `updateRevision`. */
 async function revision(name: string, updateRevision: string): Promise<void> {
   const statefulSet = (await get(STATEFULSETS, name))!;
   const key = { namespace, name: updateRevision };
@@ -104,13 +107,13 @@ async function revision(name: string, updateRevision: string): Promise<void> {
   await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
 }
 
-/** What a new pod of the node would run. */
+/** Returns the geth image in the node's StatefulSet. */
 const imageOf = async (name: string) =>
   (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0].image as string | undefined;
 
 const askImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
 
-/** Waits until the node's turn for its new image has come: its StatefulSet has it. */
+/** Waits until the node's turn puts the new image in its StatefulSet, then records the revision. */
 async function getsImage(name: string, image: string, called: string): Promise<void> {
   await eventually(async () => (await imageOf(name)) === image, `${name} is to run ${image}`, 30_000);
   await revision(name, called);
@@ -151,14 +154,14 @@ afterAll(async () => {
   await client.close();
 });
 
-describe('the lock of a consortium', () => {
+describe("a consortium's rollout lock", () => {
   const locks = () =>
     [0, 1].map(
       () => new ConsortiumLock(connect({ kubeconfig: apiServer().kubeconfig }), operatorNamespace, () => new Date()),
     );
   const request = (node: string) => ({ node, pod: 'pod-1', purpose: 'Restart' as const });
 
-  it('has one holder, whoever asks at the same moment, and outlasts the process that took it', async () => {
+  it('has one holder under concurrent requests, and outlives the process that took it', async () => {
     const [one, two] = locks() as [ConsortiumLock, ConsortiumLock];
     const taken = await Promise.all([one.take('race', request('a/x')), two.take('race', request('b/y'))]);
     expect(taken.filter(Boolean)).toHaveLength(1);
@@ -176,7 +179,7 @@ describe('the lock of a consortium', () => {
     expect(await locks()[0]!.take('race', request(loser))).toBe(true);
   });
 
-  it('is taken from a holder that needs it no more only by who names it', async () => {
+  it('can be taken over only by naming its current holder', async () => {
     const [one, two] = locks() as [ConsortiumLock, ConsortiumLock];
     await one.take('gone', request('a/x'));
     const before = await one.holder('gone');
@@ -185,7 +188,7 @@ describe('the lock of a consortium', () => {
   });
 });
 
-describe('a roll-out', () => {
+describe('a rollout', () => {
   it('stops the member first, and the validator only when the member is back', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
     for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'test.local/quorum:2');
@@ -203,7 +206,7 @@ describe('a roll-out', () => {
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
   });
 
-  it('is followed to its end by another process of the operator', async () => {
+  it('is completed by a restarted operator', async () => {
     await operator.stop();
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
     expect(await holder()).toBe(`${namespace}/${VALIDATOR}`);
@@ -212,7 +215,7 @@ describe('a roll-out', () => {
     expect(await holder()).toBe('');
   });
 
-  it('waits while another validator is silent, paused while a person says so', async () => {
+  it('waits while another validator is not proposing, and reports a pause', async () => {
     doors.silent = '0xd';
     await askImage(VALIDATOR, 'test.local/quorum:3');
     expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
@@ -223,11 +226,11 @@ describe('a roll-out', () => {
     await becomes(VALIDATOR, 'RolloutWaiting');
   });
 
-  it('waits for its turn where the other validators run in another cluster', async () => {
+  it('waits for its turn when other validators run in another cluster', async () => {
     const { organizations } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!.spec;
     const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
     const elsewhere = { name: 'echo', hosted: false, remote: { enodes } };
-    // Blocks of so long ago are of no turn that runs.
+    // Makes the recent blocks too old to belong to the current turn.
     doors.periodSeconds = 60;
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, elsewhere] } });
     doors.silent = '';
@@ -244,20 +247,20 @@ describe('a roll-out', () => {
     doors.periodSeconds = 2;
   });
 
-  it('comes later to a pod that is lost before its turn: it is made again with the image that served', async () => {
+  it('recreates a pod that is lost before its turn with the previous image', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
     await becomes(VALIDATOR, 'PodStarting');
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
     await makePod(VALIDATOR, starting, `${VALIDATOR}-two`);
     const { uid } = (await get(PODS, `${VALIDATOR}-0`))!.metadata;
-    await sleep(3_000); // it would be replaced at the next look
+    await sleep(3_000); // long enough for a reconcile to replace the pod
     expect((await get(PODS, `${VALIDATOR}-0`))?.metadata.uid).toBe(uid);
     await podStatus(VALIDATOR, running);
     expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
   });
 
-  it('comes at once to a node that does not come up with what it has', async () => {
+  it('updates a failing node without waiting for its turn', async () => {
     await podStatus(VALIDATOR, crashing);
     await getsImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
@@ -266,7 +269,7 @@ describe('a roll-out', () => {
     doors.silent = '';
   });
 
-  it('ends at the first node that does not come up: it is Stalled, and the others keep what they had', async () => {
+  it('stalls at the first node that fails, and leaves the other nodes unchanged', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
     for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'no:such');
     for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
@@ -286,7 +289,7 @@ describe('a roll-out', () => {
     expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
   });
 
-  it('a validator that was made again with the image that fails elsewhere goes back to the one of before', async () => {
+  it('reverts a validator whose pod was recreated with the image that failed on another node', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
     await makePod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'that pod is gone', 30_000);
@@ -296,7 +299,7 @@ describe('a roll-out', () => {
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
   });
 
-  it('rolls back where that is asked for, and says what failed until something else is asked for', async () => {
+  it('rolls back with onFailure RollBack, and reports the failure until the spec changes', async () => {
     await patch(QUORUMNODES, MEMBER, { spec: { rollout: { onFailure: 'RollBack' } } });
     await eventually(
       async () => {
@@ -322,10 +325,10 @@ describe('a roll-out', () => {
   });
 });
 
-describe('a machine that is closed to new pods', () => {
+describe('a cordoned Kubernetes node', () => {
   const allowed = async (name: string) => (await get(PODDISRUPTIONBUDGETS, name))?.spec.maxUnavailable;
 
-  it('has one budget open at a time, and the next one only when the first pod is back', async () => {
+  it('opens one disruption budget at a time', async () => {
     await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: true } });
     const opened = await eventually(
       async () =>
@@ -339,7 +342,7 @@ describe('a machine that is closed to new pods', () => {
     expect(await allowed(other)).toBe(0);
     expect(await holder()).toBe(`${namespace}/${opened}`);
     expect((await ready(opened))?.status).toBe('True');
-    // The eviction of a drain, as far as a bare API server has one.
+    // Stands in for the eviction of a drain.
     await client.delete(PODS, { namespace, name: `${opened}-0` });
     await eventually(async () => (await allowed(opened)) === 0, 'the budget is closed');
     expect(await allowed(other)).toBe(0);
@@ -350,7 +353,7 @@ describe('a machine that is closed to new pods', () => {
     expect(await allowed(other)).toBe(0);
   });
 
-  it('opens the budget of a validator for a Karpenter taint, and closes it before the lock is given back, when another one falls silent', async () => {
+  it("opens a validator's budget on a Karpenter taint, and closes it before releasing the lock when another stops proposing", async () => {
     await client.patch(
       NODES,
       { name: MACHINE },
@@ -372,7 +375,7 @@ describe('a machine that is closed to new pods', () => {
         { name: MACHINE },
         { spec: { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] } },
       );
-      // After a mere cordon, the second opening would take three minutes.
+      // After a plain cordon, the second opening would take three minutes.
       for (const expected of [1, 0, 1]) {
         await eventually(async () => (await allowed(VALIDATOR)) === expected, `the budget allows ${expected}`, 90_000);
       }

@@ -23,7 +23,7 @@ const HEAD = 1000;
 const validators = organizations.map((name) => identities[name].address.toLowerCase());
 const node = { ...quorumNode(), status: { address: validators[0] } } as unknown as QuorumNode;
 
-/** @param proposers of the blocks before the head */
+/** @param proposers addresses that proposed the recent blocks */
 function doorsOf(proposers: readonly string[]) {
   const answers: Record<string, unknown> = {
     istanbul_getValidators: validators,
@@ -34,8 +34,8 @@ function doorsOf(proposers: readonly string[]) {
 }
 
 /**
- * A validator of 25 at 30 s a block that was restarted, and has proposed nothing since.
- * @param fromBlock head when it was back; undefined: it was not yet
+ * Runs a rollout step for a restarted validator, one of 25 with 30 s blocks, that has not proposed since.
+ * @param fromBlock head when the validator came back, or undefined if it has not
  */
 function follow(seconds: number, fromBlock: number | undefined, change: Partial<NodeObservation> = {}) {
   const holder: Holder = {
@@ -59,30 +59,30 @@ function follow(seconds: number, fromBlock: number | undefined, change: Partial<
   return new Rollouts(deps, lock).step(observation, false);
 }
 
-describe('a restarted validator whose turn comes after the deadline', () => {
-  it('has time for two turns, and counts as failed after them', async () => {
+describe('a restarted validator whose turn to propose comes after the deadline', () => {
+  it('fails only after two turns without a proposal', async () => {
     expect(await follow(1100, HEAD - 34)).toMatchObject({ kind: 'underway' });
     expect(await follow(2100, HEAD - 68)).toMatchObject({ kind: 'underway' });
     expect(await follow(2200, HEAD - 71)).toMatchObject({ kind: 'failed' });
   });
 
-  it('has not failed when its door does not answer for a moment', async () => {
+  it('does not fail when its gateway is briefly unreachable', async () => {
     expect(await follow(1100, HEAD - 34, { door: undefined })).toMatchObject({ kind: 'underway' });
   });
 
-  it('has no more than the deadline to come back', async () => {
+  it('fails at the deadline if it has not come back', async () => {
     expect(await follow(590, undefined, { door: undefined })).toMatchObject({ kind: 'underway' });
     expect(await follow(610, undefined, { door: undefined })).toMatchObject({ kind: 'failed' });
   });
 });
 
-describe('a validator that did not come up and has the lock', () => {
+describe('a failed validator that holds the lock', () => {
   const holder: Holder = { node: 'demo-echo/echo-validator', pod: 'uid-echo', purpose: 'Restart', since: NOW };
   const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
 
   it.each([
-    ['is new to the chain, so others go on', `0x${'e'.repeat(40)}`, 'restart'],
-    ['is one that the chain counts', validators[3], 'wait'],
+    ['does not block other restarts if it is not in the validator set', `0x${'e'.repeat(40)}`, 'restart'],
+    ['blocks other restarts if it is in the validator set', validators[3], 'wait'],
   ])('%s', async (_, address, kind) => {
     const failed = {
       ...quorumNode({ organization: 'echo' }, { name: 'echo-validator', namespace: 'demo-echo', uid: 'echo' }),

@@ -53,42 +53,47 @@ import {
 } from './roll-back.ts';
 import { standing } from './standing.ts';
 
-/** How long a budget stays open for an eviction, and how long it stays closed after one that did not come. Milliseconds. */
+/** Time that a disruption budget stays open for an eviction, and stays closed if no eviction came. */
 const OPEN_MS = 20_000;
 const CLOSED_MS = 180_000;
-/** The pause on a Kubernetes node that is being removed. Karpenter taints it a while before the first eviction, and then has a deadline. */
+/**
+ * Shorter pause for a Kubernetes node that is being removed. Karpenter taints it some time before the first eviction,
+ * and then enforces a deadline.
+ */
 const CLOSED_BEFORE_REMOVAL_MS = 15_000;
 
-/** How long the lock alone lets a node be stopped for a copy: then somebody looks again whether all others seal. Milliseconds. */
+/**
+ * Time in which the lock alone allows stopping a node for a copy. After that, the other validators are checked again.
+ */
 const COPY_MS = 15_000;
 
-/** Until the cache shows that a pod was stopped. Milliseconds. */
+/** Time allowed for the cache to show that a pod was stopped. */
 const STOP_SHOWN_MS = 20_000;
 
-/** What is known of a successor's blocks before it has any. */
+/** Block counts of a replacement pod that has no blocks yet. */
 const NOTHING_SINCE = { followed: 0, proposed: 0, silenceCounts: true };
 
 const ANOTHER_RESTARTS = { kind: 'wait', message: 'another node is being restarted.' } as const;
 const TURN_OVER = { kind: 'wait', message: 'its turn to restart expired before the pod could be stopped.' } as const;
 
-/** What a pod does not get over without a change of its template. */
+/** Pod errors that only a template change can fix. */
 const LASTING = /BackOff|InvalidImageName|ErrImageNeverPull|ConfigError/;
 
-/** Restarts and evictions of nodes, one at a time in each consortium. */
+/** Restarts and evicts nodes, one at a time per consortium. */
 export class Rollouts {
   readonly #deps: ControllerDeps;
   readonly #lock: ConsortiumLock;
   readonly #paired: PairedStops;
-  /** Pods whose budget is open, by node. */
+  /** Pods whose disruption budget is open, by node. */
   readonly #open = new Map<string, { readonly pod: string; readonly since: number }>();
-  /** Nodes that nobody evicted while they were open, and when they were closed. */
+  /** Time at which an unused budget was closed, by node. */
   readonly #closed = new Map<string, number>();
 
-  /** What nodes were returned from, until their status in the cache says so. */
+  /** Failed template of each rolled-back node. Kept in memory because the cached status lags. */
   readonly #rolledBack = new Map<string, { readonly template: string; readonly message: string }>();
-  /** Templates with which nodes served last, read when they were needed. */
+  /** Template with which each node last served, loaded on demand. */
   readonly #good = new Map<string, { readonly revision: string; readonly template: PodTemplate }>();
-  /** Images that StatefulSets got in their nodes' turn, until the cache shows them. */
+  /** Images just written to each node's StatefulSet. Kept until the cache shows them. */
   readonly #given = new Map<string, string>();
 
   constructor(
@@ -101,12 +106,12 @@ export class Rollouts {
     this.#paired = paired;
   }
 
-  /** The pod may be evicted now. */
+  /** Whether the pod may be evicted now. */
   isOpen(id: string, pod: KubeObject | undefined): boolean {
     return pod !== undefined && !pod.metadata.deletionTimestamp && this.#open.get(id)?.pod === pod.metadata.uid;
   }
 
-  /** Forgets a node that is gone. Its lock is taken from it by whoever needs it next. */
+  /** Drops the state of a deleted node. The next node that needs its lock takes it over. */
   forget(id: string): void {
     this.#open.delete(id);
     this.#closed.delete(id);
@@ -115,7 +120,10 @@ export class Rollouts {
     this.#given.delete(id);
   }
 
-  /** A node that is being deleted gives the lock back once it runs, or has had its time: nobody follows its restart any more. What it has open is closed before. */
+  /**
+   * Releases the lock of a node that is being deleted, once its pod is back or its time is up, because no rollout step
+   * follows its restart any longer. An open disruption budget is closed first.
+   */
   async leave(node: QuorumNode): Promise<void> {
     const { informers, client, now } = this.#deps;
     const consortium = node.spec.consortiumRef.name;
@@ -131,15 +139,16 @@ export class Rollouts {
     await this.#lock.release(consortium, holder.node);
   }
 
-  /** The node keeps the template to which it was returned, though it is asked for another one. */
+  /** Whether the node was rolled back and keeps that template although its spec requests another. */
   keepsTemplate(observation: Pick<NodeObservation, 'node' | 'operator'>): boolean {
     const known = this.#rolledBack.get(keyString(keyOf(observation.node)));
     return isRolledBack(observation) || known?.template === templateKey(observation);
   }
 
   /**
-   * What the node keeps until its turn for new images has come, and while another one does not come up with them: the template with which it served last. Whatever
-   * takes its pod away, a lost machine for example, would bring it back with those images otherwise, and the chain might lack one more.
+   * Returns the template with which the node last served, to keep until its turn for new images and while another node
+   * fails with them. Otherwise any loss of the pod, such as a failed host, would start it on those images and could
+   * cost the chain another validator.
    */
   async templateOfBefore(observation: NodeObservation): Promise<KeptTemplate | undefined> {
     const { node, pod, statefulSet, others } = observation;
@@ -151,9 +160,9 @@ export class Rollouts {
     const revision = node.status?.rollout?.goodRevision;
     if (!statefulSet || !revision || this.keepsTemplate(observation)) return undefined;
     const hadTurn = given === images || this.#given.has(id);
-    // One that does not come up with what it has gets at once what may help it.
+    // A node that already fails gets the new images immediately, since they may fix it.
     if (failed === undefined && (hadTurn || (pod && this.#trouble(observation)))) return undefined;
-    // It serves with them.
+    // The node already serves with the new images.
     if (pod && podIsReady(pod) && isFresh(observation) && imagesIn(pod.spec) === images) return undefined;
     const known = this.#good.get(id);
     const template =
@@ -166,25 +175,28 @@ export class Rollouts {
       this.#given.delete(id);
       return { template, images: served, failed };
     }
-    // It never served with the images that it has now: it gets at once what may help it.
+    // If the node never served with its current images, it gets the new ones immediately.
     return served === imagesIn(statefulSet.spec?.template?.spec) ? { template, images: given } : undefined;
   }
 
-  /** A copy of its chain data is asked for, and the lock is the node's for it: there is to be no pod until the copy is made. */
+  /**
+   * Whether the node holds the lock for a requested copy of its chain data, and must have no pod until the copy is
+   * done.
+   */
   async stoppedForCopy({ node, pod, copyFor, statefulSet }: NodeObservation): Promise<boolean> {
     if (copyFor === undefined) return false;
     const holder = await this.#lock.holder(node.spec.consortiumRef.name);
     if (holder?.node !== keyString(keyOf(node)) || holder.purpose !== 'Copy') return false;
     if (pod === undefined) return true;
-    // what came up after another copy has to show first that it serves
+    // A pod started after an earlier copy must first show that it serves.
     if (pod.metadata.uid !== holder.pod) return false;
     const stops = pod.metadata.deletionTimestamp !== undefined || statefulSet?.spec?.replicas === 0;
     return stops || this.#deps.now().getTime() - holder.since.getTime() < COPY_MS;
   }
 
   /**
-   * Decides about the node's pod, and has it stopped when its turn has come.
-   * @param blocked something is missing for a new pod, so nothing is stopped
+   * Decides the next rollout step for the node's pod, and stops the pod when it is its turn.
+   * @param blocked whether a new pod could not start, in which case nothing is stopped
    */
   async step(observation: NodeObservation, blocked: boolean): Promise<Rollout> {
     const { node } = observation;
@@ -201,7 +213,7 @@ export class Rollouts {
     const decision = rollout(await this.#input(observation, holder));
     const stops = decision.kind === 'restart' || decision.kind === 'drain';
     if (!stops || blocked) {
-      // Before anybody else gets the lock, or the turn.
+      // Close the budget before another node gets the lock or the turn.
       if (this.#open.delete(id)) await this.#applyBudget(observation, false);
       if (holder?.node === id && decision.kind !== 'underway') await this.#lock.release(consortium, id);
       if (stops) return { kind: 'none' };
@@ -213,7 +225,7 @@ export class Rollouts {
       : this.#restart(id, observation, decision, holder);
   }
 
-  /** A pod that comes back after its node was returned to the template of before: the status in the cache may not say so yet. */
+  /** Marks a decision as part of a rollback, which the cached status may not show yet. */
   #marked(id: string, observation: NodeObservation, decision: Rollout): Rollout {
     const returnedFrom = this.#returnedFrom(id, observation);
     return decision.kind === 'underway' && returnedFrom !== undefined ? { ...decision, returnedFrom } : decision;
@@ -231,7 +243,7 @@ export class Rollouts {
     holder: Holder | undefined,
   ): Promise<Rollout> {
     const { node, pod } = observation;
-    // By the lock the holder is followed, and may still be returned to what it ran before; nobody takes it without need.
+    // Do not take over the lock unnecessarily: its holder needs it to be tracked and rolled back.
     const spared = goesBack(observation) && !gethRuns(pod!);
     const taken = await this.#lock.take(
       node.spec.consortiumRef.name,
@@ -242,9 +254,9 @@ export class Rollouts {
       return decision.copy ? { ...TURN_OVER, drain: true } : TURN_OVER;
     }
     if (waitsForTurn(observation)) return taken ? this.#giveImages(id, observation) : ANOTHER_RESTARTS;
-    // With the lock its StatefulSet has no pod at the next look, and it ends as with any other stop.
+    // With the lock held, the next reconcile scales the StatefulSet to zero, which stops geth normally.
     if (decision.copy) return taken ? decision : { ...ANOTHER_RESTARTS, drain: true };
-    // What does not run is replaced without the lock as well: it takes nothing away from the network.
+    // A pod whose geth is not running is replaced even without the lock, since the network loses nothing.
     if (!taken && gethRuns(pod!)) return ANOTHER_RESTARTS;
     const manager = gethRuns(pod!) ? this.#paired.managerAway(node) : undefined;
     if (manager) return { kind: 'wait', message: managerRestarts(manager) };
@@ -254,14 +266,17 @@ export class Rollouts {
     return decision;
   }
 
-  /** The node's turn has come. Its pod is stopped once the StatefulSet's controller has seen the template, if that is still right then. */
+  /**
+   * Writes the new images to the StatefulSet. A later step stops the pod, once the StatefulSet controller has observed
+   * the template and if that is still safe.
+   */
   async #giveImages(id: string, observation: NodeObservation): Promise<Rollout> {
     await applyWorkload(this.#deps, { ...observation, kept: undefined });
     this.#given.set(id, imagesOf(observation));
     return { kind: 'underway', message: 'The node is next in the rollout.' };
   }
 
-  /** Opens the budget for a while. Whoever drains the machine tries again every few seconds. */
+  /** Opens the disruption budget briefly. A drain retries its eviction every few seconds. */
   async #drain(
     id: string,
     observation: NodeObservation,
@@ -305,7 +320,10 @@ export class Rollouts {
     await this.#deps.applier.apply(PODDISRUPTIONBUDGETS, budget, live ?? null);
   }
 
-  /** What became of the pod that the holder had stopped; undefined while that has not happened, or is to happen again. */
+  /**
+   * Tracks the replacement of the pod that the lock holder stopped. Returns undefined if the pod has not been stopped
+   * yet or must be stopped again.
+   */
   async #follow(id: string, observation: NodeObservation, holder: Holder): Promise<Rollout | 'done' | undefined> {
     const { node, pod, statefulSet } = observation;
     if (observation.stopped) {
@@ -318,9 +336,9 @@ export class Rollouts {
     if (pod.metadata.deletionTimestamp) return { kind: 'underway' };
     if (podRevision(statefulSet, pod) !== 'current') return undefined;
     const lacked = this.#lacksManager(observation);
-    // one that ended for want of its manager has its time from its next start on
+    // If geth exited because Tessera was down, the deadline counts from its next start.
     const again = lacked ? gethStartedAt(pod)?.getTime() : undefined;
-    // a copy takes as long as it takes; what comes up after it has its time from then on
+    // A copy has no deadline, so the deadline counts from the creation of the next pod.
     const stopped = holder.purpose === 'Copy' ? Date.parse(pod.metadata.creationTimestamp!) : holder.since.getTime();
     const since = again ?? stopped;
     const secondsSince = (time: number) => (this.#deps.now().getTime() - time) / 1000;
@@ -342,7 +360,7 @@ export class Rollouts {
       deadlineSeconds: deadlineOf(observation, holder),
     });
     if (result.kind !== 'failed') return result.kind === 'done' ? 'done' : result;
-    // after a copy the template is that of before
+    // A copy does not change the template, so there is nothing to roll back.
     if (holder.purpose === 'Copy') return result;
     if (node.spec.rollout.onFailure !== 'RollBack' || this.keepsTemplate(observation)) return result;
     const rolledBack = await rollBack(this.#deps, observation);
@@ -350,7 +368,7 @@ export class Rollouts {
     return { ...result, rolledBack };
   }
 
-  /** Trouble that does not pass by itself. */
+  /** Returns a pod error that will not resolve by itself. */
   #trouble(observation: NodeObservation): string | undefined {
     const trouble = podTrouble(observation.pod!);
     if (trouble?.kind !== 'failing' || !LASTING.test(trouble.message)) return undefined;
@@ -363,7 +381,7 @@ export class Rollouts {
     return manager !== undefined && lacksManager(pod!, podsOf(this.#deps, manager));
   }
 
-  /** Blocks that the node got and proposed since it is back. What it proposed before its stop says nothing. */
+  /** Counts the blocks that the node has received and proposed since it came back. Earlier proposals do not count. */
   async #since(
     { node, door }: NodeObservation,
     holder: Holder,
@@ -401,7 +419,7 @@ export class Rollouts {
           revision,
           ready: podIsReady(pod),
           terminating: pod.metadata.deletionTimestamp !== undefined,
-          // One that comes back with what it served with is no better replaced out of turn.
+          // A pod that is restarting on its previous template must still wait for its turn.
           running: waits || gethRuns(pod),
         },
       cordoned,
@@ -420,7 +438,7 @@ export class Rollouts {
     };
   }
 
-  /** Asks the node's own door who proposed the last blocks, else any other of the consortium. */
+  /** Reads the recent proposers from the node's own gateway, or else from any other hosted node. */
   async #seals(observation: NodeObservation): Promise<SealsSeen | undefined> {
     const { node, others, consortium, door } = observation;
     const { informers, doors } = this.#deps;
@@ -470,8 +488,8 @@ export class Rollouts {
   }
 
   /**
-   * The holder, when it needs the lock no more: it is gone, or stopped being looked at, or did not come up and is no validator that the chain counts. One
-   * that goes back to what it served with does not wait for a validator that did not come up either.
+   * Returns the holder if its lock may be taken over: it is deleted, suspended with a ready pod, or failed and not in
+   * the validator set. A node that reverts to its previous template may also take over from a failed validator.
    */
   #replaceable(holder: Holder | undefined, observation: NodeObservation): Holder | undefined {
     if (!holder || holder.node === keyString(keyOf(observation.node))) return undefined;
@@ -487,8 +505,8 @@ export class Rollouts {
 }
 
 /**
- * Seconds that the successor has. One that was back with recent blocks may have to wait longer than the deadline for its turn to propose, where blocks are slow or
- * validators many: it has time for two, since one may be missed without a fault.
+ * Returns the replacement pod's deadline in seconds. With slow blocks or many validators, a synced node may wait longer
+ * than the deadline for its turn to propose. It gets two turns, because a healthy node can miss one.
  */
 function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: Holder): number {
   const { progressDeadlineSeconds } = node.spec.rollout;
@@ -499,12 +517,12 @@ function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: Holder
   );
 }
 
-/** The node's turn ended while the lock was taken. */
+/** Whether the node's turn expired while the lock was being acquired. */
 function isOver({ until }: { readonly until?: Date | undefined }, now: Date): boolean {
   return until !== undefined && now > until;
 }
 
-/** The pod was made with images that failed elsewhere, and its StatefulSet has those of before again. */
+/** Whether the pod has images that failed on another node, while its StatefulSet has already reverted. */
 function goesBack({ kept, pod, statefulSet }: NodeObservation): boolean {
   const failed = kept?.failed !== undefined;
   return failed && pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';

@@ -14,7 +14,10 @@ const validators = organizations.map((name) => identities[name].address.toLowerC
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 const geth = (startedAt: Date) => ({ state: { running: { startedAt: startedAt.toISOString() } } });
 
-/** Four validators; the machine of delta is lost while bravo restarts, which is back since a while. */
+/**
+ * Four validators in a halt: delta's host was lost while bravo restarted, and bravo has been back for `bravoSince`
+ * seconds.
+ */
 function halt(bravoSince: number) {
   const node = { ...quorumNode(), status: { address: identities.alpha.address } };
   const serving = observeServing(
@@ -31,7 +34,7 @@ function halt(bravoSince: number) {
   return { ...serving, others };
 }
 
-it('counts those that geth is connected to, and the time since the last of them started', () => {
+it('counts the validators connected to geth and the time since the last one started', () => {
   expect(standing(halt(25), validators, NOW)).toEqual({
     head: 1000,
     staleSeconds: 88,
@@ -45,7 +48,7 @@ it('counts those that geth is connected to, and the time since the last of them 
 it.each([
   [45, 'wait'],
   [70, 'restart'],
-])('nobody is stopped %i s after a quorum is there again: %s', (seconds, kind) => {
+])('decides %i s after a quorum returns to %s', (seconds, kind) => {
   const observation = halt(seconds);
   const decision = rollout({
     role: 'Validator',

@@ -8,9 +8,9 @@ import type { NodeObservation } from '../observation.ts';
 type Standing = Pick<RolloutInput, 'head' | 'staleSeconds' | 'running' | 'settledSeconds' | 'maxRequestTimeoutSeconds'>;
 
 /**
- * What tells whether a chain that stands still needs the node. Who runs is told by geth, which is connected to them: that counts validators in other clusters, and
- * not the pod of a lost machine, which looks for minutes as if geth ran in it.
- * @param validators of the chain, lower case; undefined: nobody tells
+ * Collects the inputs that show whether a halted chain needs the node. Running validators are counted from geth's
+ * peers. That includes remote validators and excludes a pod on a lost host, which appears to run for minutes.
+ * @param validators lowercase addresses of the validator set, or undefined if unknown
  */
 export function standing(observation: NodeObservation, validators: readonly string[] | undefined, now: Date): Standing {
   const { node, pod, door, directory, consortium, others } = observation;

@@ -15,20 +15,20 @@ const ended = (exitCode: number, reason?: string) => ({
   terminated: { exitCode, finishedAt, ...(reason ? { reason } : {}) },
 });
 
-describe('how geth ended', () => {
+describe("geth's last exit", () => {
   it.each<[string, KubeObject, boolean, RegExp]>([
     ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /grace period/],
-    ['by itself', pod({ geth: { lastState: ended(0) } }), true, /unresponsive/],
-    ['transaction manager', pod({ geth: { lastState: ended(112) } }), false, /code 112.*Tessera/],
+    ['an unrequested shutdown', pod({ geth: { lastState: ended(0) } }), true, /unresponsive/],
+    ['the loss of Tessera', pod({ geth: { lastState: ended(112) } }), false, /code 112.*Tessera/],
     ['memory', pod({ geth: { lastState: ended(137, 'OOMKilled') } }), false, /memory.*spec\.resources/],
     ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed.*code 137/],
     ['panic', pod({ geth: { lastState: ended(2) } }), false, /crashed/],
-    ['refused to start', pod({ geth: { lastState: ended(1, 'Error') } }), false, /code 1 \(Error\)/],
-  ])('%s', (_, subject, graceful, message) => {
+    ['a startup error', pod({ geth: { lastState: ended(1, 'Error') } }), false, /code 1 \(Error\)/],
+  ])('is classified and explained for %s', (_, subject, graceful, message) => {
     expect(stopOf(subject)).toMatchObject({ graceful, message: expect.stringMatching(message), time: finishedAt });
   });
 
-  it('is not known of a pod in which it runs, and bad when such a pod is gone', () => {
+  it('is unknown while geth runs, and unclean when a running pod disappears', () => {
     const running = pod({ geth: { state: { running: { startedAt: finishedAt } } } });
     expect(stopOf(running)).toBeUndefined();
     expect(stopOfGone(running, NOW)).toMatchObject({ graceful: false, time: '2026-03-01T12:00:00Z' });
@@ -37,14 +37,14 @@ describe('how geth ended', () => {
   });
 });
 
-describe('after a bad end', () => {
-  /** Undefined: that one does not have the block. */
+describe('head verification after an unclean exit', () => {
+  /** Block hash by node. Undefined means that the node lacks the block. */
   const hashes: Record<string, string | undefined> = {};
   let othersServe: boolean;
   let events: EventNote[];
   let changed: (event: ChangeEvent) => void;
 
-  /** Every node has a pod with an address; each door tells its own hash of whatever block. */
+  /** Every node has a pod with an IP, and its gateway returns that node's hash for any block. */
   const deps = {
     now: () => NOW,
     log: pino({ level: 'silent' }),
@@ -86,7 +86,7 @@ describe('after a bad end', () => {
     Object.assign(hashes, { [own]: '0x1', bravo: '0x1', charlie: '0x1' });
   });
 
-  it('an event tells, and the block that it had is written down', async () => {
+  it('starts with a warning event and records the last known block', async () => {
     const stops = new Stops(deps);
     await stops.look(observeServing({ node: quorumNode({}, { name: own }) }, { blockNumber: 1234 }));
     const last = await stops.look(seen({ lastBlock: { number: 1200, time: '' } }, { reachable: false }));
@@ -94,7 +94,7 @@ describe('after a bad end', () => {
     expect(events).toMatchObject([{ type: 'Warning', reason: 'UngracefulStop' }]);
   });
 
-  it('an end that no operator saw is no bad one, and has to be followed by the same proof', async () => {
+  it('also follows an unobserved exit, which is not reported as unclean', async () => {
     const before = '2026-03-01T10:00:00Z';
     const running = pod({ geth: { state: { running: { startedAt: finishedAt } } } });
     const status = { startedAt: before, lastBlock: { number: 1200, time: '' } };
@@ -106,13 +106,13 @@ describe('after a bad end', () => {
     expect(unseen).toMatchObject({ time: finishedAt, block: 1200, headVerified: false });
     expect(unseen).not.toHaveProperty('graceful');
     expect(events).toEqual([]);
-    // one that was seen since then is what there is to know, and so is a process that went on
+    // An observed exit takes precedence, and an unchanged start time means that geth did not exit.
     const graceful = { time: '2026-03-01T11:58:00Z', exitCode: 0, graceful: true, message: 'x' };
     expect(await look({ lastStop: graceful })).toEqual(graceful);
     expect(await look({ startedAt: finishedAt })).toBeUndefined();
   });
 
-  it('a clean one does not cancel the proof, whether the status has the bad one yet or not', async () => {
+  it('is not cleared by a clean shutdown, even if the status lacks the unclean exit', async () => {
     const later = '2026-03-01T11:59:30Z';
     const cleanly = pod({ geth: { state: { terminated: { exitCode: 0, finishedAt: later } } } });
     const behind = { reachable: true, blockNumber: 900 };
@@ -128,21 +128,21 @@ describe('after a bad end', () => {
     expect(await stops.look({ ...back, pod: cleanly })).toMatchObject({ graceful: true, headVerified: true });
   });
 
-  it('a second bad one does not lower the block that it has to show', async () => {
+  it('keeps the higher required block after a second unclean exit', async () => {
     const again = pod({ geth: { lastState: { terminated: { exitCode: 137, finishedAt: '2026-03-01T11:59:30Z' } } } });
     const status = { lastStop: badly, lastBlock: { number: 900, time: '' } };
     const last = await new Stops(deps).look({ ...seen(status, { reachable: false }), pod: again });
     expect(last).toMatchObject({ block: 1000, headVerified: false });
   });
 
-  it('it counts again once its block is that of the others', async () => {
+  it("passes once the node's head matches the other nodes'", async () => {
     expect(await new Stops(deps).look(seen({ lastStop: badly }, { blockNumber: 1001 }))).toMatchObject({
       headVerified: true,
     });
     expect(events).toEqual([]);
   });
 
-  it('it does not while it has fewer blocks than before, which is told once', async () => {
+  it('fails while the head is below the previous one, and reports that once', async () => {
     const stops = new Stops(deps);
     const behind = seen({ lastStop: badly }, { blockNumber: 900 });
     expect(await stops.look(behind)).toMatchObject({ headVerified: false });
@@ -150,7 +150,7 @@ describe('after a bad end', () => {
     expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringMatching(/\b900\b.*\b1000\b/) }]);
   });
 
-  it('it does not while most others have another block there', async () => {
+  it('fails while most other nodes have a different block at that height', async () => {
     hashes[own] = '0xdead';
     expect(await new Stops(deps).look(seen({ lastStop: badly }, { blockNumber: 1001 }))).toMatchObject({
       headVerified: false,
@@ -158,7 +158,7 @@ describe('after a bad end', () => {
     expect(events).toMatchObject([{ reason: 'HeadDiffers' }]);
   });
 
-  it('it does not while geth cannot read the state of its last block, which is told once', async () => {
+  it('fails while geth cannot read the state of its head, and reports that once', async () => {
     const stops = new Stops(deps);
     const blind = seen({ lastStop: badly }, { blockNumber: 1001, headState: false });
     expect(await stops.look(blind)).toMatchObject({ headVerified: false });
@@ -168,12 +168,12 @@ describe('after a bad end', () => {
     expect(await stops.look(again)).toMatchObject({ headVerified: true });
   });
 
-  it('what its door told before it ended proves nothing', async () => {
+  it('ignores a gateway status from before the exit', async () => {
     const before = seen({ lastStop: badly }, { blockNumber: 1001, time: '2026-03-01T11:58:59.900Z' });
     expect(await new Stops(deps).look(before)).toMatchObject({ headVerified: false });
   });
 
-  it('another node that serves has to have its block; where none does, its own word counts', async () => {
+  it('needs another node to have the block, unless no other node serves', async () => {
     Object.assign(hashes, { bravo: undefined, charlie: undefined });
     const back = seen({ lastStop: badly }, { blockNumber: 1001 });
     expect(await new Stops(deps).look(back)).toMatchObject({ headVerified: false });
@@ -182,7 +182,7 @@ describe('after a bad end', () => {
     expect(events).toEqual([]);
   });
 
-  it('a pod that goes without a word is noticed by its deletion', async () => {
+  it('treats the deletion of a pod with geth still running as an unclean exit', async () => {
     const stops = new Stops(deps);
     const object = pod({ geth: { state: { running: {} } } });
     object.metadata.labels = { ...object.metadata.labels, [labels.component]: 'node', [labels.instance]: own };

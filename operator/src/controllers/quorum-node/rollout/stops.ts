@@ -14,7 +14,7 @@ import type { LastStop, NodeObservation } from '../observation.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 
-/** Exit code of geth when its transaction manager is away. */
+/** geth's exit code when Tessera is unreachable. */
 const TRANSACTION_MANAGER_LOST = 112;
 const KILLED = 137;
 
@@ -34,12 +34,12 @@ function geth({ status }: KubeObject): ContainerStatus | undefined {
   return ((status?.containerStatuses ?? []) as ContainerStatus[]).find(({ name }) => name === 'geth');
 }
 
-/** Since when geth of a pod runs, RFC 3339; undefined while it does not. */
+/** Returns geth's start time in RFC 3339, or undefined while it is not running. */
 export function startedAt(pod: KubeObject): string | undefined {
   return geth(pod)?.state?.running?.startedAt;
 }
 
-/** How geth of a pod ended last, as the kubelet tells; undefined while it has not ended. */
+/** Reads geth's last exit from the pod status. Returns undefined if it has never exited. */
 export function stopOf(pod: KubeObject): Stop | undefined {
   const { state, lastState } = geth(pod) ?? {};
   const ended = state?.terminated ?? lastState?.terminated;
@@ -49,7 +49,7 @@ export function stopOf(pod: KubeObject): Stop | undefined {
   return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: words(ended, asked) };
 }
 
-/** How geth of a pod ended that is gone by now. */
+/** Returns geth's exit for a deleted pod. It counts as unclean if geth was last seen running. */
 export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
   const seen = stopOf(pod);
   if (!geth(pod)?.state?.running) return seen;
@@ -58,7 +58,9 @@ export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
   return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
 }
 
-/** An end that no operator was there to see: geth runs since another time than status has, and no end is known of since then. */
+/**
+ * Detects an exit that the operator missed: geth's start time differs from the status, and no exit was recorded since.
+ */
 function stopUnseen({ status }: QuorumNode, pod: KubeObject, seen: Stop | undefined): Stop | undefined {
   const [before, now] = [status?.startedAt, startedAt(pod)];
   if (before === undefined || now === undefined || before === now) return undefined;
@@ -87,21 +89,21 @@ function words({ exitCode, reason }: Terminated, asked: boolean): string {
   }
 }
 
-/** The first unless the second is of a later end. */
+/** Returns the later stop, or the first if they tie. */
 function later(one: LastStop | undefined, other: LastStop | undefined): LastStop | undefined {
   return one && other && Date.parse(one.time) >= Date.parse(other.time) ? one : (other ?? one);
 }
 
-/** Watches how geth ends, and has a node that ended badly, or while nobody watched, prove that it still has the blocks that it had. */
+/** Tracks geth's exits. After an unclean or unobserved exit, verifies that the node still has its blocks. */
 export class Stops {
   readonly #deps: ControllerDeps;
-  /** Ends that were seen and are not in a status yet, by node. */
+  /** Observed exits that are not in the status yet, by node. */
   readonly #seen = new Map<string, Stop>();
-  /** What was found last, by node: its status is written later, and the cache shows it later still. */
+  /** Latest result per node. Kept in memory because the cached status lags. */
   readonly #found = new Map<string, LastStop>();
-  /** Highest block that each node told of. */
+  /** Highest block reported by each node. */
   readonly #blocks = new Map<string, number>();
-  /** Nodes of which it was told that they came back with less than they had. */
+  /** Nodes for which a HeadLost event has been emitted. */
   readonly #fallen = new Set<string>();
 
   constructor(deps: ControllerDeps) {
@@ -121,7 +123,10 @@ export class Stops {
     this.#fallen.delete(id);
   }
 
-  /** How the node ended last, with an event when that is news; after a bad end also whether its blocks are there again. */
+  /**
+   * Returns the node's last exit, and emits an event for a new unclean one. After such an exit it also verifies the
+   * head.
+   */
   async look(observation: NodeObservation): Promise<LastStop | undefined> {
     const { node, door, pod } = observation;
     const id = keyString(keyOf(node));
@@ -137,7 +142,7 @@ export class Stops {
     const head = told?.blockNumber;
     if (!told || head === undefined) return last;
     if (last?.headVerified === false) {
-      // what the door told before is of the process that ended
+      // An older gateway status describes the process that exited.
       const isNew = Date.parse(told.time) > Date.parse(last.time);
       return isNew ? this.#verify(id, observation, last, { head, hasState: told.headState !== false }) : last;
     }
@@ -154,7 +159,7 @@ export class Stops {
     const known = later(node.status?.lastStop, this.#found.get(id));
     const seen = this.#seen.get(id);
     if (!seen || (known && Date.parse(known.time) >= Date.parse(seen.time))) return known;
-    // What a bad end took away no clean one brings back: the proof is owed until it is given.
+    // A clean shutdown does not clear an unverified head.
     const owed = known?.headVerified === false ? known.block : undefined;
     if (seen.graceful) return owed === undefined ? seen : { ...seen, block: owed, headVerified: false };
     if (seen.graceful === false) {
@@ -166,7 +171,10 @@ export class Stops {
     return { ...seen, ...(blocks > 0 ? { block: blocks } : {}), headVerified: blocks === 0 };
   }
 
-  /** The node has the blocks that it had, can read the state of its last one, and has the same one as the others. */
+  /**
+   * Verifies that the node has regained its previous height, can read its head's state, and has the same head as the
+   * other nodes.
+   */
   async #verify(
     id: string,
     { node }: NodeObservation,
@@ -197,7 +205,10 @@ export class Stops {
     return { ...last, headVerified: true };
   }
 
-  /** `awaited`: another node serves here, so that one can tell. The word of the node alone counts only where there is none. */
+  /**
+   * Reads a block's hash from every hosted node. `awaited` means that another node is ready, so the node's own hash is
+   * not enough.
+   */
   async #hashes(
     node: QuorumNode,
     number: number,
