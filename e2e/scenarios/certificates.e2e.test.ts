@@ -79,7 +79,7 @@ describe.skipIf(!hasTime())('certificate rotation under load (QUORUM_NIGHTLY=1, 
     await spread(cluster.kind === 'local' ? 45 : 180);
     load = await startDoorLoad(cluster, images, issuer, DOOR);
     const flowing = async () => ((await load.report())?.socket.blocks ?? 0) > 0;
-    await until(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block at the door' });
+    await until(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block through the gateway' });
   });
 
   afterAll(async () => {
@@ -180,8 +180,8 @@ describe.skipIf(!hasTime())('certificate rotation under load (QUORUM_NIGHTLY=1, 
     const [recipient] = (await get('tesseranode', 'bravo-tessera', bravo))!.status.publicKeys;
     const sent = await sendPayloads(alice, ['sent before'], [recipient]);
     const shown = [
-      { name: 'alpha-tessera-tls', authority: 'organization-ca', pod: 'alpha-tessera-0' },
-      { name: await shownToManager(cluster, 'alpha-member', alpha), authority: NODES_CA, pod: 'alpha-member-0' },
+      { name: 'alpha-tessera-tls', caSecret: 'organization-ca', pod: 'alpha-tessera-0' },
+      { name: await shownToManager(cluster, 'alpha-member', alpha), caSecret: NODES_CA, pod: 'alpha-member-0' },
     ];
     const held = () => Promise.all(shown.map(({ name }) => leaf(name)));
     const aged = await Promise.all(shown.map((one) => ageCertificate(cluster, { namespace: alpha, ...one }, 60_000)));
@@ -220,7 +220,7 @@ describe.skipIf(!hasTime())('certificate rotation under load (QUORUM_NIGHTLY=1, 
       // Stop the operator so that the certificate is not renewed. It then expires in minutes instead of weeks.
       const startOperator = await stopOperator(cluster);
       try {
-        const place = { namespace: alpha, name: 'alpha-tessera-tls', authority: 'organization-ca' };
+        const place = { namespace: alpha, name: 'alpha-tessera-tls', caSecret: 'organization-ca' };
         const ends = await endCertificate(cluster, place, 180_000);
         const pod = ['pod/alpha-tessera-0', '-n', alpha, '--timeout=150s'];
         await cluster.kubectl(['delete', ...pod]);

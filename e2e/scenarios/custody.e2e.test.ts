@@ -82,14 +82,14 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         expect(info.protocols.eth.config.transitions, pod).toMatchObject([{ block: at, blockperiodseconds: PERIOD }]);
       }
       const reached = await head(cluster, 'alpha');
-      expect(reached, 'all this was before the block came').toBeLessThan(at);
+      expect(reached, 'the rollout ended before the transition block').toBeLessThan(at);
 
       const timeout = (at + 6 - reached) * 1_000 * PERIOD + 60_000;
       await expect.poll(() => head(cluster, 'alpha'), { timeout, interval: 1_000 }).toBeGreaterThan(at + 5);
       const times: number[] = [];
       for (let number = at - 6; number <= at + 5; number++) times.push(Number((await block(number)).timestamp));
       const gaps = times.slice(1).map((time, index) => time - times[index]!);
-      expect(Math.min(...gaps.slice(0, 5)), 'period of before').toBe(2);
+      expect(Math.min(...gaps.slice(0, 5)), 'period before the transition').toBe(2);
       expect(Math.min(...gaps.slice(6)), 'period of the transition').toBe(PERIOD);
       await expect
         .poll(async () => (await consortium()).status.transitions, { timeout: 60_000, interval: 1_000 })

@@ -49,13 +49,17 @@ const borrowed = {
 /** The probing pods and the targets that each may reach. No prober imitates a pod that is also a target. */
 const probers: Prober[] = [
   // These namespaces have no NetworkPolicy. They prove that the outside targets are reachable.
-  { name: 'client', namespace: CLIENT_NAMESPACE, allowed: ['door', 'doorOfCharlie', 'api', 'machine', 'world', 'web'] },
-  { name: 'stranger', namespace: STRANGER_NAMESPACE, allowed: ['api', 'machine', 'world', 'web'] },
   {
-    name: 'stranger-in-our-labels',
+    name: 'client',
+    namespace: CLIENT_NAMESPACE,
+    allowed: ['gateway', 'gatewayOfCharlie', 'api', 'kubelet', 'outside', 'web'],
+  },
+  { name: 'unauthorized', namespace: STRANGER_NAMESPACE, allowed: ['api', 'kubelet', 'outside', 'web'] },
+  {
+    name: 'unauthorized-in-our-labels',
     namespace: STRANGER_NAMESPACE,
     labels: borrowed,
-    allowed: ['api', 'machine', 'world', 'web'],
+    allowed: ['api', 'kubelet', 'outside', 'web'],
   },
   { name: 'fresh', namespace: alpha, allowed: [] },
   { name: 'fresh-in-our-labels', namespace: alpha, labels: borrowed, allowed: [] },
@@ -63,7 +67,7 @@ const probers: Prober[] = [
     name: 'member',
     namespace: alpha,
     labels: as('goquorum', 'node', 'alpha', 'alpha-member', 'alpha-signer'),
-    allowed: ['door', 'peer', 'peerOfCharlie', 'q2t', 'database'],
+    allowed: ['gateway', 'peer', 'peerOfCharlie', 'q2t', 'database'],
   },
   {
     name: 'node-of-another',
@@ -72,10 +76,10 @@ const probers: Prober[] = [
     allowed: ['peer', 'peerOfCharlie'],
   },
   {
-    name: 'manager-of-another',
+    name: 'tessera-of-another',
     namespace: bravo,
     labels: as('tessera', 'tessera', 'bravo', 'bravo-tessera'),
-    allowed: ['manager'],
+    allowed: ['tesseraPeer'],
   },
   {
     name: 'database-of-another',
@@ -95,12 +99,12 @@ const probers: Prober[] = [
     namespace: OPERATOR_NAMESPACE,
     labels: { [labels.name]: 'quorum-operator', 'app.kubernetes.io/component': 'operator' },
     // Egress to port 443 is unrestricted unless networkPolicy.apiServer.cidrs is set in the chart.
-    allowed: ['ops', 'companion', 'api', 'web'],
+    allowed: ['ops', 'tesseraSidecar', 'api', 'web'],
   },
   {
     name: 'beside-the-operator',
     namespace: OPERATOR_NAMESPACE,
-    allowed: ['api', 'machine', 'world', 'web'],
+    allowed: ['api', 'kubelet', 'outside', 'web'],
   },
 ];
 
@@ -137,21 +141,21 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
     const operator = await podAddress(OPERATOR_NAMESPACE, '-l', 'app.kubernetes.io/component=operator');
     // Use DNS names where possible, which also tests DNS. The trailing dot skips the search list.
     const targets = {
-      door: `alpha-validator.${alpha}.svc.cluster.local.:8443`,
-      doorOfCharlie: `charlie-validator.${charlie}.svc.cluster.local.:8443`,
+      gateway: `alpha-validator.${alpha}.svc.cluster.local.:8443`,
+      gatewayOfCharlie: `charlie-validator.${charlie}.svc.cluster.local.:8443`,
       ops: `alpha-validator.${alpha}.svc.cluster.local.:9443`,
       peer: `alpha-validator-p2p.${alpha}.svc.cluster.local.:30303`,
       peerOfCharlie: `charlie-validator-p2p.${charlie}.svc.cluster.local.:30303`,
       q2t: `alpha-tessera.${alpha}.svc.cluster.local.:9101`,
-      manager: `alpha-tessera.${alpha}.svc.cluster.local.:9000`,
-      companion: `${await podAddress(alpha, 'alpha-tessera-0')}:9443`,
+      tesseraPeer: `alpha-tessera.${alpha}.svc.cluster.local.:9000`,
+      tesseraSidecar: `${await podAddress(alpha, 'alpha-tessera-0')}:9443`,
       database: `alpha-signer-postgres.${alpha}.svc.cluster.local.:5432`,
       probes: `${node}:8080`,
       geth: `${node}:8545`,
       operatorMetrics: `${operator.split(' ')[0]}:9402`,
       api: 'kubernetes.default.svc.cluster.local.:443',
-      machine: `${await machineAddress()}:10250`,
-      ...(outside && { world: `${OUTSIDE.anybody}:30303`, web: `${OUTSIDE.anybody}:443` }),
+      kubelet: `${await machineAddress()}:10250`,
+      ...(outside && { outside: `${OUTSIDE.anybody}:30303`, web: `${OUTSIDE.anybody}:443` }),
     };
     expect(await probeAll(cluster, image, probers, targets)).toEqual(expectedAnswers(probers, targets));
   });
@@ -194,7 +198,7 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
         const targets = {
           remote: `${OUTSIDE.member}:30303`,
           remoteWeb: `${OUTSIDE.member}:443`,
-          world: `${OUTSIDE.anybody}:30303`,
+          outside: `${OUTSIDE.anybody}:30303`,
           peer: `alpha-validator-p2p.${alpha}.svc.cluster.local.:30303`,
         };
         const labels = as('goquorum', 'node', 'charlie', exposed.node);
@@ -260,13 +264,13 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
         expect(await outside!.reach(OUTSIDE.member, pod, 9101)).toEqual({ connected: false, error: 'timeout' });
 
         const targets = {
-          remoteManager: `${OUTSIDE.member}:${remote.REMOTE_MANAGER_PORT}`,
+          remoteTessera: `${OUTSIDE.member}:${remote.REMOTE_MANAGER_PORT}`,
           remoteWeb: `${OUTSIDE.member}:443`,
-          world: `${OUTSIDE.anybody}:${remote.REMOTE_MANAGER_PORT}`,
+          outside: `${OUTSIDE.anybody}:${remote.REMOTE_MANAGER_PORT}`,
         };
         const labels = as('tessera', 'tessera', 'alpha', 'alpha-tessera');
         const pods = [
-          { name: 'exposed-manager', namespace: alpha, labels, allowed: ['remoteManager'] },
+          { name: 'exposed-tessera', namespace: alpha, labels, allowed: ['remoteTessera'] },
           { name: 'fresh', namespace: alpha, allowed: [] },
         ];
         expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedAnswers(pods, targets));

@@ -273,7 +273,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
         { name: 'own node', url: q2t, certificate: 'own' },
         { name: 'nobody', url: q2t },
         { name: "another organization's node", url: q2t, certificate: 'foreign' },
-        { name: "another organization's manager", url: q2t, certificate: 'manager' },
+        { name: "another organization's Tessera", url: q2t, certificate: 'manager' },
         { name: 'usual port of ThirdParty', url: thirdParty },
       ]),
       job('bravo-tessera', 'tessera', 'bravo', [
@@ -294,7 +294,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       'own node': 200,
       nobody: refused,
       "another organization's node": refused,
-      "another organization's manager": refused,
+      "another organization's Tessera": refused,
       'usual port of ThirdParty': refused,
     });
     expect(asManager).toEqual({ member: 200, nobody: refused, 'usual port of ThirdParty': refused });
@@ -440,7 +440,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       const areNew = async () => (await starts().catch(() => [])).filter(({ made }) => made >= since).length;
       while ((await areNew()) < items.length) {
         if (Date.now() > since + 600_000)
-          throw new Error(`${await areNew()} of ${items.length} managers have restarted`);
+          throw new Error(`${await areNew()} of ${items.length} Tesseras have restarted`);
         await send(`while a URL changes ${sent.length}`);
         await expectRead(alice());
       }

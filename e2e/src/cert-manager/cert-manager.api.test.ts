@@ -110,7 +110,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     const consortium = testConsortium(name);
     consortium.spec.issuerRef = { name: 'organization' };
     await client.create(CONSORTIUMS, consortium);
-    await eventually(async () => (await certificatesValid())?.reason === 'IssuerNotReady', 'the reason is told');
+    await eventually(async () => (await certificatesValid())?.reason === 'IssuerNotReady', 'the reason is reported');
     expect((await certificatesValid())?.message).toMatch(/cert-manager.*installed/);
     for (const organization of organizations)
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
@@ -125,13 +125,17 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     // The operator requeues every 30 s while it waits for an object that it does not watch.
     for (const organization of organizations) {
       const complete = async () => (await bundle(organization, 'members-ca')).length === 2;
-      await eventually(complete, `the bundle of ${organization} is there`, 90_000);
+      await eventually(complete, `the bundle of ${organization} is published`, 90_000);
       const own = authorities.get(organization)!.certificatePem;
       expect(await bundle(organization, 'organization-ca')).toEqual([own]);
       expect(await bundle(organization, 'members-ca')).toContain(own);
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
     }
-    await eventually(async () => (await certificatesValid())?.reason === 'CertificatesValid', 'all is well', 60_000);
+    await eventually(
+      async () => (await certificatesValid())?.reason === 'CertificatesValid',
+      'the certificates are valid',
+      60_000,
+    );
   }, 180_000);
 
   it('issues a node certificate with the right names, and reports its expiry', async () => {
@@ -194,7 +198,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
         const after = await get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls');
         return after?.data['tls.crt'] !== before.data['tls.crt'] && after?.data['tls.key'] !== before.data['tls.key'];
       },
-      'another certificate is there',
+      'a new certificate is issued',
       60_000,
     );
   }, 90_000);

@@ -12,7 +12,7 @@ import { waysAround } from './ways-around.ts';
 const unique = Date.now().toString(36);
 const system = `quorum-system-${unique}`;
 const organization = `org-${unique}`;
-const elsewhere = `elsewhere-${unique}`;
+const otherNamespace = `elsewhere-${unique}`;
 const node = `host-${unique}`;
 const labels = { 'quorum-operator.io/consortium': 'demo', 'quorum-operator.io/organization': 'alpha' };
 
@@ -57,7 +57,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     await created(namespace(system, restricted));
     const development = { 'quorum-operator.io/environment': 'Development' };
     await created(namespace(organization, { ...labels, ...development, [SCOPE]: unique }));
-    await created(namespace(elsewhere));
+    await created(namespace(otherNamespace));
     manifests = await render({ namespace: system, args: ['--set', 'replicas=2'] });
     for (const manifest of manifests.map(scoped)) {
       const reply = await api.apply(manifest);
@@ -129,7 +129,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
           .not.toContain(REMOTE_MANAGEMENT);
         expect(message(await connect(organization, `pods/one/${verb}`, alice))).toContain(REMOTE_MANAGEMENT);
       });
-      expect(message(await connect(elsewhere, `pods/one/${verb}`, alice))).not.toContain(REMOTE_MANAGEMENT);
+      expect(message(await connect(otherNamespace, `pods/one/${verb}`, alice))).not.toContain(REMOTE_MANAGEMENT);
     });
 
     test('refuses a proxy to a Service', async () => {
@@ -150,7 +150,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
           .poll(async () => (await api.request('PATCH', path(organization), { ...patch, as: inEmergency })).status)
           .toBe(200),
       );
-      expect((await api.request('PATCH', path(elsewhere), { ...patch, as: alice })).status).toBe(200);
+      expect((await api.request('PATCH', path(otherNamespace), { ...patch, as: alice })).status).toBe(200);
     });
 
     test("refuses changes to the namespace's organization label, except in a declared emergency", async () => {
@@ -254,7 +254,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
   const world = () => ({
     api,
     organization,
-    elsewhere,
+    otherNamespace,
     alice,
     inEmergency,
     operator: unbound,
@@ -285,7 +285,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       expect((await api.request('GET', `/api/v1/namespaces/${system}/secrets`, { as: operator })).status).toBe(403);
     });
 
-    test.each(['kube-system', elsewhere, system])(
+    test.each(['kube-system', otherNamespace, system])(
       'cannot bind its role outside organization namespaces (%#)',
       async (place) => {
         const reply = await api.create(binding(place, role, self), asOperator);
@@ -348,7 +348,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         ...namespace(name, { ...labels, 'pod-security.kubernetes.io/enforce': 'restricted' }),
       });
       expect((await api.apply(relabel(organization), asOperator)).status).toBe(200);
-      for (const name of ['kube-system', 'default', elsewhere]) {
+      for (const name of ['kube-system', 'default', otherNamespace]) {
         const reply = await api.apply(relabel(name), asOperator);
         expect(reply.status).toBe(403);
         expect(message(reply)).toMatch(new RegExp(`'quorum-operator-namespaces'.*adopt.* ${name}\\b`));
@@ -507,7 +507,7 @@ async function makePods(): Promise<void> {
     body: { status: address },
     contentType: 'application/merge-patch+json',
   });
-  for (const place of [organization, elsewhere, system]) {
+  for (const place of [organization, otherNamespace, system]) {
     await api.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: place } });
     if (place === system) continue;
     await created({
@@ -530,7 +530,7 @@ async function policiesInForce(): Promise<void> {
   const binding = {
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'RoleBinding',
-    metadata: { name: 'probe', namespace: elsewhere },
+    metadata: { name: 'probe', namespace: otherNamespace },
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'quorum-operator-organization' },
     subjects: [{ kind: 'ServiceAccount', name: 'quorum-operator', namespace: system }],
   };

@@ -14,7 +14,7 @@ export interface PolicyWorld {
   /** An organization's namespace in consortium demo, where the policies apply. */
   readonly organization: string;
   /** A namespace where the policies do not apply. */
-  readonly elsewhere: string;
+  readonly otherNamespace: string;
   /** A cluster administrator by RBAC. */
   readonly alice: Call['as'];
   /** The same administrator as a member of the break-glass group. */
@@ -107,7 +107,7 @@ function workloads(world: () => PolicyWorld): void {
   const create = (manifest: Manifest, as: Call['as']) => world().api.create(manifest, { as, ...dryRun });
 
   test('refuses unlabelled pods and Deployments, even from administrators', async () => {
-    const { organization, elsewhere, alice } = world();
+    const { organization, otherNamespace, alice } = world();
     for (const as of [alice, undefined]) {
       for (const manifest of [loosePod(organization), deployment(organization, {})]) {
         const reply = await create(manifest, as);
@@ -115,7 +115,7 @@ function workloads(world: () => PolicyWorld): void {
         expect(message(reply)).toMatch(/'quorum-operator-workloads'.*quorum-operator\.io\/client: "true"/);
       }
     }
-    expect((await create(loosePod(elsewhere), alice)).status).toBe(201);
+    expect((await create(loosePod(otherNamespace), alice)).status).toBe(201);
   });
 
   test('admits pods from the operator, from workload controllers, and during an emergency', async () => {
@@ -258,7 +258,7 @@ function guarded(world: () => PolicyWorld): void {
   });
 
   test('refuses an extra NetworkPolicy unless it selects only client or database pods', async () => {
-    const { api, organization, elsewhere, alice } = world();
+    const { api, organization, otherNamespace, alice } = world();
     const create = (manifest: Manifest) => api.create(manifest, { as: alice, ...dryRun });
     const refused = await create(openPolicy(organization));
     expect(refused.status, refused.text).toBe(403);
@@ -271,7 +271,7 @@ function guarded(world: () => PolicyWorld): void {
       forClients.spec.podSelector = { matchLabels: labels };
       expect((await create(forClients)).status).toBe(201);
     }
-    expect((await create(openPolicy(elsewhere))).status).toBe(201);
+    expect((await create(openPolicy(otherNamespace))).status).toBe(201);
   });
 
   test('accepts a NetworkPolicy that allows only DNS', async () => {

@@ -83,22 +83,22 @@ function namespaceSubresources(world: () => PolicyWorld): void {
   });
 
   test('refuses an owner reference that would garbage-collect the namespace', async () => {
-    const { organization, elsewhere, alice } = world();
+    const { organization, otherNamespace, alice } = world();
     const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'never-was', uid: 'never-was' };
     const owned = { metadata: { ownerReferences: [owner] } };
     const reply = await patchAs(world, path(organization), owned, alice);
     expect(reply.status, reply.text).toBe(403);
     expect(message(reply)).toMatch(new RegExp(`'quorum-operator-organization-label'.*${organization} .*owner`));
-    expect((await patchAs(world, path(elsewhere), owned, alice)).status).toBe(200);
+    expect((await patchAs(world, path(otherNamespace), owned, alice)).status).toBe(200);
   });
 
   test('lets the namespace controller finish deleting organization and other namespaces', async () => {
-    const { api, organization, elsewhere, alice } = world();
+    const { api, organization, otherNamespace, alice } = world();
     const as = controller('namespace-controller');
     const labels = { [ORGANIZATION_LABEL]: 'alpha', 'quorum-operator.io/consortium': 'demo' };
     for (const [name, own] of [
       [`${organization}-ends`, labels],
-      [`${elsewhere}-ends`, {}],
+      [`${otherNamespace}-ends`, {}],
     ] as const) {
       const made = await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: own } });
       expect(made.status, made.text).toBe(201);
@@ -294,7 +294,7 @@ function pluginPolicies(world: () => PolicyWorld): void {
   test.each(kinds)(
     "refuses a user's $kind of $group in an organization's namespace",
     async ({ group, version, kind }) => {
-      const { api, organization, elsewhere, alice, operator } = world();
+      const { api, organization, otherNamespace, alice, operator } = world();
       const open = (namespace: string): Manifest => ({
         apiVersion: `${group}/${version}`,
         kind,
@@ -312,7 +312,7 @@ function pluginPolicies(world: () => PolicyWorld): void {
       const patch = (body: object) => patchAs(world, objectPath(open(organization)), body, alice);
       expect((await patch({ spec: { egress: [{}] } })).status).toBe(403);
       expect((await patch({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
-      expect((await api.create(open(elsewhere), { as: alice, ...dryRun })).status).toBe(201);
+      expect((await api.create(open(otherNamespace), { as: alice, ...dryRun })).status).toBe(201);
       expect((await api.request('DELETE', objectPath(open(organization)), { as: alice })).status).toBe(200);
     },
   );

@@ -57,7 +57,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a quorum of
     await afterKill('Full', async (network, { before, after }) => {
       expect(after).toBeLessThan(before);
       const told = async () => (await blocksFinal(network.nodes)).includes('ChainReorganized');
-      await network.until('a node that tells of replaced blocks', 120, told);
+      await network.until('a node to report replaced blocks', 120, told);
     });
   }, 400_000);
 

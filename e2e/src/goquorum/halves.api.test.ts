@@ -109,7 +109,7 @@ describe('two halves of a network, each with its own Consortium', () => {
       seat('bravo', address, publicKey, `192.0.2.${index + 1}`),
     );
     await client.create(CONSORTIUMS, consortium(west, { create: {} }, seats));
-    await eventually(() => genesisOf(west), 'the genesis is made');
+    await eventually(() => genesisOf(west), 'the genesis is created');
     await declareNodes(west);
   });
 
@@ -119,7 +119,7 @@ describe('two halves of a network, each with its own Consortium', () => {
       seat('alpha', address, publicKey, `192.0.2.${index + 101}`),
     );
     await client.create(CONSORTIUMS, consortium(east, { import: { genesis } }, seats));
-    await eventually(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is made');
+    await eventually(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is created');
     for (const [node, key] of eastKeys) {
       await client.create(SECRETS, nodeKeySecret({ ...place(east), node }, key));
     }

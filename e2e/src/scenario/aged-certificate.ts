@@ -17,7 +17,7 @@ interface Place {
   readonly namespace: string;
   readonly name: string;
   /** Name of the issuing CA's Secret, in the same namespace. */
-  readonly authority: string;
+  readonly caSecret: string;
 }
 
 /**
@@ -40,10 +40,10 @@ export async function endCertificate(cluster: Cluster, place: Place, inMs: numbe
 /** @param shiftOf returns the milliseconds by which to move the validity period */
 async function issueEarlier(
   cluster: Cluster,
-  { namespace, name, authority }: Place,
+  { namespace, name, caSecret }: Place,
   shiftOf: (facts: CertificateFacts) => number,
 ): Promise<string> {
-  const [own, issuer] = await Promise.all([name, authority].map((one) => secretTexts(cluster, one, namespace)));
+  const [own, issuer] = await Promise.all([name, caSecret].map((one) => secretTexts(cluster, one, namespace)));
   const facts = inspect(own!('tls.crt'));
   const end = facts.notAfter.getTime();
   // Round down, because notBefore is a few minutes before the time of issue.

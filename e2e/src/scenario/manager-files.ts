@@ -14,7 +14,7 @@ export async function readByTessera(
   cluster: Cluster,
   { name, namespace }: Manager,
 ): Promise<{ readonly password: string; readonly all: string }> {
-  const emergency = await declareEmergency(cluster, 'a look at what a transaction manager reads');
+  const emergency = await declareEmergency(cluster, 'inspect the files that Tessera reads');
   try {
     const container = [`${name}-0`, '-n', namespace, '-c', 'tessera'];
     const { stdout } = await cluster.kubectl(['exec', ...container, ...BREAK_GLASS, '--', '/bin/sh', '-c', SCRIPT]);

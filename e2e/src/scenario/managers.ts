@@ -93,7 +93,7 @@ export async function statusOf(cluster: Cluster, { name, namespace }: Manager): 
 /** Formats a condition as one line, such as `False DatabaseUnreachable: …`. */
 export async function conditionOf(cluster: Cluster, manager: Manager, type: string): Promise<string> {
   const condition = (await statusOf(cluster, manager)).conditions?.find((one) => one.type === type);
-  return condition ? `${condition.status} ${condition.reason}: ${condition.message}` : 'not told';
+  return condition ? `${condition.status} ${condition.reason}: ${condition.message}` : 'not reported';
 }
 
 /** The messages of the TesseraNode's restart events since a Unix time in milliseconds, one per line. */

@@ -31,7 +31,7 @@ export function segmentTargets(manager: string, vault: boolean): Record<string, 
   return {
     p2p: service(`${BRAVO_NAME}.${SEGMENT}`, 9000),
     q2t: service(`${BRAVO_NAME}.${SEGMENT}`, 9101),
-    companion: `${manager}:9443`,
+    tesseraSidecar: `${manager}:9443`,
     p2pOfAlpha: service(`${ALPHA_NAME}.${ALPHA}`, 9000),
     q2tOfAlpha: service(`${ALPHA_NAME}.${ALPHA}`, 9101),
     database: `${DATABASE_HOST}.cluster.local.:5432`,
@@ -54,7 +54,7 @@ export function segmentProbers(vault: boolean): Prober[] {
   const source = vault ? 'vault' : 'ops';
   return [
     {
-      name: 'manager',
+      name: 'tessera',
       namespace: SEGMENT,
       ...as('bravo', 'tessera', BRAVO_NAME),
       allowed: ['p2p', 'p2pOfAlpha', 'database', source],
@@ -67,7 +67,7 @@ export function segmentProbers(vault: boolean): Prober[] {
       allowed: ['q2tOfAlpha', 'peer'],
     },
     {
-      name: 'manager-of-another',
+      name: 'tessera-of-another',
       namespace: ALPHA,
       ...as('alpha', 'tessera', 'alpha-tessera'),
       allowed: ['p2p', 'p2pOfAlpha'],
