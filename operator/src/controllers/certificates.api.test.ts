@@ -38,7 +38,7 @@ const becomes = (type: ResourceType, name: string, reason: string) =>
   eventually(async () => {
     const condition = await valid(type, name);
     return condition?.reason === reason ? condition : undefined;
-  }, `${type.kind} ${name} tells ${reason}`);
+  }, `${type.kind} ${name} reports ${reason}`);
 const annotate = (type: ResourceType, name: string, annotations: object) =>
   client.patch(type, { namespace, name }, { metadata: { annotations } });
 /** Reads a certificate's expiry gauge, in seconds since the epoch. */

@@ -322,9 +322,10 @@ describe('a Consortium', () => {
     expect((await condition(name, 'Ready'))?.status).toBe('False');
     await quiet(name);
     expect(await client.get(SECRETS, key)).toBeUndefined();
-    expect((await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data, 'no validator is forgotten').toEqual(
-      members,
-    );
+    expect(
+      (await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data,
+      'the directory keeps every validator',
+    ).toEqual(members);
 
     const { name: object, namespace, labels: held } = metadata;
     await client.create(SECRETS, { ...secret, metadata: { name: object, namespace: namespace!, labels: held! } });

@@ -45,7 +45,7 @@ async function sayThatItRan(): Promise<void> {
   await client.patch(QUORUMNODES, key, { status }, { subresource: 'status' });
   await eventually(
     () => operator.deps.informers.of<KubeObject>(QUORUMNODES).get(key)?.status?.validator === true,
-    'the operator has seen that the node ran',
+    'the cache shows that the node ran',
   );
 }
 
@@ -72,7 +72,7 @@ describe('a deleted QuorumNode', () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'alpha-member', { role: 'Member' }));
     await eventually(
       async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-member' }))?.status?.address,
-      'the member is known by its address',
+      'the member has an address',
     );
     const member = await client.get(QUORUMNODES, { namespace, name: 'alpha-member' });
     expect(member?.metadata.finalizers ?? []).toEqual([]);

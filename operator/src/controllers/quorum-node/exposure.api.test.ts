@@ -78,7 +78,7 @@ describe('a node exposed outside the cluster', () => {
     const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
     await client.patch(SERVICES, { namespace, name: service }, { status: { loadBalancer } }, { subresource: 'status' });
     await enode(/@203\.0\.113\.9:30303\?discport=0$/);
-    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.9'), 'geth is told the address');
+    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.9'), 'geth has the address');
   });
 
   it('allows ingress from remote ranges and egress to the ports of remote enodes', async () => {
@@ -122,7 +122,7 @@ describe('a node exposed outside the cluster', () => {
     const loadBalancer = { ingress: [{ hostname: 'a-1.elb.example.com' }] };
     await client.patch(SERVICES, { namespace, name: service }, { status: { loadBalancer } }, { subresource: 'status' });
     await enode(/@a-1\.elb\.example\.com:30303/);
-    await eventually(async () => (await flags())?.includes('--nat none'), 'geth is told no address');
+    await eventually(async () => (await flags())?.includes('--nat none'), 'geth has no address');
   });
 
   it('publishes the node port in its enode with type NodePort', async () => {
@@ -131,7 +131,7 @@ describe('a node exposed outside the cluster', () => {
     const { spec } = (await get(SERVICES, service))!;
     expect(spec.type).toBe('NodePort');
     expect(spec.loadBalancerSourceRanges).toBeUndefined();
-    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.7'), 'geth is told the address');
+    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.7'), 'geth has the address');
   });
 
   it('loses its external Service, enode and ingress rule when exposure is removed', async () => {
@@ -141,7 +141,7 @@ describe('a node exposed outside the cluster', () => {
     await eventually(async () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');
-    }, 'the policy lets nobody in from outside');
+    }, 'the policy allows no external ingress');
     expect(await flags()).toContain('--nat none');
   });
 });

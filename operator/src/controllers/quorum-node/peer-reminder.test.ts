@@ -32,7 +32,7 @@ it('dials a missing peer, and first removes a moved peer because geth keeps its 
     return calls.map((call) => call.replace(/:.*$/, ''));
   };
   expect(await remind('10.0.0.1', 0)).toEqual(['admin_removePeer 10.0.0.1', 'admin_addPeer 10.0.0.1']);
-  expect(await remind('10.0.0.1', 5), 'not asked that often').toEqual([]);
+  expect(await remind('10.0.0.1', 5), 'rate-limited').toEqual([]);
   expect(await remind('10.0.0.1', 15)).toEqual(['admin_addPeer 10.0.0.1']);
   expect(await remind('10.0.0.2', 15)).toEqual(['admin_removePeer 10.0.0.2', 'admin_addPeer 10.0.0.2']);
 });

@@ -360,10 +360,7 @@ describe('a member that switches to another Tessera', () => {
 
     await client.delete(PODS, { namespace, name: `${name}-0` });
     await runPod(name, 'two');
-    await eventually(
-      async () => (await get(SECRETS, old)) === undefined,
-      `Secret ${old}, which nobody mounts, is gone`,
-    );
+    await eventually(async () => (await get(SECRETS, old)) === undefined, `the unused Secret ${old} is deleted`);
     expect(await isTakenBy(after, next!)).toBe(true);
   });
 });
@@ -385,7 +382,7 @@ describe('a restarted operator', () => {
     await operator.stop();
     const before = await writesSeen();
     operator = await startController();
-    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is watched');
     await quiet();
     expect((await writesSeen()).slice(before.length)).toEqual([]);
   });

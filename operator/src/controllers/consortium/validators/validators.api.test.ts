@@ -69,16 +69,16 @@ beforeAll(async () => {
   consortium.spec.validators = [here, elsewhere];
   consortium.spec.organizations = [{ name: 'alpha' }, { name: 'echo', hosted: false, remote: {} }];
   await client.create(CONSORTIUMS, consortium);
-  await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory is there');
+  await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory exists');
   await client.create(QUORUMNODES, testMember(name, 'QuorumNode', NODE, { role: 'Validator' }));
   const node = await eventually(async () => {
     const found = await client.get<KubeObject>(QUORUMNODES, { namespace, name: NODE });
     return found?.status?.address ? found : undefined;
-  }, 'the QuorumNode is known by its address');
+  }, 'the QuorumNode has an address');
   chain.set = [node.status.address, remote.address].sort();
   const statefulSet = await eventually(
     () => client.get<KubeObject>(STATEFULSETS, { namespace, name: NODE }),
-    'the StatefulSet is there',
+    'the StatefulSet exists',
   );
   // No controller creates the default ServiceAccount here, and pods are rejected without it.
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
@@ -95,7 +95,7 @@ afterAll(async () => {
 
 it('a remote validator removed from the spec stays a peer until it is confirmed and voted out', async () => {
   await client.patch(CONSORTIUMS, { name }, { spec: { validators: [here] } });
-  const needed = await eventually(condition, 'the Consortium tells of the vote', 40_000);
+  const needed = await eventually(condition, 'the Consortium reports the vote', 40_000);
   expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });
   expect(needed.message).toMatch(/\becho\b.* 1 of 2 /);
   expect(await entry()).toMatchObject({ validator: false, leaving: true });
@@ -103,13 +103,13 @@ it('a remote validator removed from the spec stays a peer until it is confirmed 
 
   const annotations = { 'quorum-operator.io/confirm-removal': remote.address };
   await client.patch(CONSORTIUMS, { name }, { metadata: { annotations } });
-  await eventually(async () => chain.proposals[remote.address] === false, 'the validator here votes');
+  await eventually(async () => chain.proposals[remote.address] === false, 'the hosted validator votes');
   expect(await entry()).toMatchObject({ leaving: true });
 
   chain.set = chain.set.filter((address) => address !== remote.address);
-  await eventually(async () => (await entry()) === undefined, 'the directory lacks it', 20_000);
-  await eventually(async () => (await condition()) === undefined, 'there is nothing left to tell', 20_000);
-  await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is taken back', 20_000);
+  await eventually(async () => (await entry()) === undefined, 'the directory entry is removed', 20_000);
+  await eventually(async () => (await condition()) === undefined, 'the condition is removed', 20_000);
+  await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is discarded', 20_000);
   await operator.deps.events.flush();
   const { items } = await client.list<KubeObject>(EVENTS, { namespace: 'default' });
   const told = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);

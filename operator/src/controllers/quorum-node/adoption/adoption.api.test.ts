@@ -113,14 +113,14 @@ describe('a node that adopts chain data', () => {
     const { config } = JSON.parse(genesis!.data['genesis.json']) as { config: object };
     const lines = [`declared=${hash}`, `found=${hash}`, 'head=0000000000000010', 'state=read'];
     await report('taken', [...lines, `config=${JSON.stringify(config)}`]);
-    const made = await eventually(() => statefulSet('taken'), 'the StatefulSet is made', 60_000);
+    const made = await eventually(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
     expect(made.spec.volumeClaimTemplates ?? []).toEqual([]);
     const { volumes, containers } = made.spec.template.spec;
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
     const geth = (containers as { name: string; volumeMounts: object[] }[]).find(({ name }) => name === 'geth');
     expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });
     // The status is written after the StatefulSet is created.
-    await eventually(async () => (await node('taken'))?.status?.adoption, 'the proof is told');
+    await eventually(async () => (await node('taken'))?.status?.adoption, 'the status records the adoption');
     expect((await node('taken'))?.status).toMatchObject({
       address: key.address,
       adoption: { genesisHash: `0x${hash}`, block: 16 },

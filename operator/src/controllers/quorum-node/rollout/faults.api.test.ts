@@ -121,7 +121,7 @@ async function change(image: string): Promise<void> {
 /** Waits until both nodes serve with the image, then checks that each restarted once and never both at once. */
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
   await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
-  expect(away, 'nodes that were away at one moment').toBeLessThanOrEqual(1);
+  expect(away, 'nodes without a pod at once').toBeLessThanOrEqual(1);
   for (const name of names) expect(made.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
 }
 
@@ -202,7 +202,7 @@ describe('a rollout', () => {
       await operator.stop();
       proxy.fault = () => undefined;
     }
-    expect(lives, 'lives of the operator').toBeGreaterThan(4);
+    expect(lives, 'operator instances').toBeGreaterThan(4);
     await complete('test.local/quorum:killed', before);
   }, 300_000);
 

@@ -236,13 +236,17 @@ describe('a rollout', () => {
     doors.silent = '';
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes('UTC'),
-      'the validator says that it waits for its turn',
+      'the validator reports waiting for its turn',
       30_000,
     );
     expect((await rolloutOf(VALIDATOR)).message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
     doors.silent = '0xd';
-    await eventually(async () => (await ready(VALIDATOR))?.message.includes('0xd'), 'it waits for another', 30_000);
+    await eventually(
+      async () => (await ready(VALIDATOR))?.message.includes('0xd'),
+      'it waits for the idle validator',
+      30_000,
+    );
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
     doors.periodSeconds = 2;
   });
@@ -282,7 +286,7 @@ describe('a rollout', () => {
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} failed`),
-      'the validator says why it waits',
+      'the validator reports the failed member',
       30_000,
     );
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
@@ -306,13 +310,13 @@ describe('a rollout', () => {
         const { template } = (await get(STATEFULSETS, MEMBER))!.spec;
         return template.spec.containers[0].image === 'test.local/quorum:2';
       },
-      'the StatefulSet has the template of before',
+      'the StatefulSet has the previous template',
       30_000,
     );
     await revision(MEMBER, `${MEMBER}-two`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
     await makePod(MEMBER, running, `${MEMBER}-two`);
-    await eventually(async () => (await holder()) === '', 'the lock is given back', 40_000);
+    await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect((await becomes(MEMBER, 'RolledBack')).message).toContain('no:such');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'RolledBack', goodRevision: `${MEMBER}-two` });
     expect((await ready(VALIDATOR))?.reason).toBe('RolloutWaiting');
@@ -349,7 +353,7 @@ describe('a cordoned Kubernetes node', () => {
     await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: false } });
     await makePod(opened, running, `${opened}-three`);
     await becomes(opened, 'Serving');
-    await eventually(async () => (await holder()) === '', 'the lock is given back', 40_000);
+    await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect(await allowed(other)).toBe(0);
   });
 
@@ -361,7 +365,7 @@ describe('a cordoned Kubernetes node', () => {
     );
     await eventually(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
     doors.silent = '0xd';
-    await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is given back', 30_000);
+    await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is released', 30_000);
     expect(await allowed(VALIDATOR)).toBe(0);
     doors.silent = '';
     await client.patch(NODES, { name: MACHINE }, { spec: { taints: null } });
