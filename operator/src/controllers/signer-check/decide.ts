@@ -18,7 +18,7 @@ const PATIENCE_SECONDS = 90;
 export interface Ending {
   readonly findings: readonly CheckFinding[];
   readonly pins: CheckProgress['pins'];
-  /** The pod has not ended, so the Job must be deleted before it tries a PIN. */
+  /** Set if the pod is still pending, so the Job must be deleted before it tries a PIN. */
   readonly stop?: true;
 }
 
@@ -33,7 +33,7 @@ export function podFailure(pins: PinOutcome, message: string, advice: string): E
   return { findings: [{ step: 'pod', result: 'fail', message, advice }], pins: { account: pins, service: pins } };
 }
 
-/** @returns undefined while the check runs */
+/** @returns the check's result, or undefined while it runs */
 export function endingOf(job: KubeObject | undefined, pod: KubeObject | undefined, now: Date): Ending | undefined {
   const again = 'Run the check again.';
   if (!job) return podFailure('unknown', 'The Job was deleted before its report was read.', again);
@@ -86,7 +86,7 @@ function parseProgress(message: string): CheckProgress | undefined {
   }
 }
 
-/** Every step appears in the report, in order. */
+/** Builds the report, which lists every step in order. */
 export function reportOf({ metadata }: HsmSigner, found: readonly CheckFinding[], now: Date): CheckReport {
   const findings = CHECK_STEPS.flatMap((step): CheckFinding[] => {
     const own = found.filter((one) => one.step === step);

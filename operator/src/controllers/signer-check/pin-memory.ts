@@ -1,4 +1,7 @@
-/** Which PINs a check may try. A token locks after a few wrong PINs, so all checks together try each wrong PIN once. */
+/**
+ * Decides which PINs a check may try. A token locks after a few wrong PINs, so each wrong PIN is tried only once across
+ * all checks.
+ */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import {
   type CheckedToken,
@@ -14,12 +17,12 @@ import { reasons } from '../../domain/reasons/hsm-signer.ts';
 
 export const PIN_DIRECTORY = '/etc/quorum/pin';
 
-/** Stored in a Secret, which users of the check can neither read nor reset. */
+/** Record of PIN attempts. It is stored in a Secret that users of the check can neither read nor reset. */
 export interface PinMemory {
   readonly salt: string;
   /** Fingerprints of PINs that were refused, or whose attempt has no known result. */
   readonly spent: readonly string[];
-  /** Stored before the Job is created, so that no restart of the operator creates it twice. */
+  /** The running check. Stored before the Job is created, so that an operator restart cannot create the Job twice. */
   readonly run?: CheckRun | undefined;
 }
 
@@ -27,11 +30,11 @@ export interface CheckRun {
   readonly request: string;
   /** Fingerprints of the PINs that the Job may try. */
   readonly granted: Partial<Record<TokenRole, string>>;
-  /** What the operator found without the Job. */
+  /** Findings that the operator produced without the Job. */
   readonly findings: readonly CheckFinding[];
 }
 
-/** @param pin from the PIN Secret, trimmed; empty if it has none */
+/** @param pin trimmed PIN from the Secret, empty if missing */
 export function grantPin(
   signer: HsmSigner,
   memory: PinMemory,
@@ -65,7 +68,7 @@ export function grantPin(
   return { kind: 'granted', file: `${PIN_DIRECTORY}/${role}-pin`, fingerprint };
 }
 
-/** The memory after its run has ended. */
+/** Returns the memory after a run, with refused and undetermined PINs marked as spent. */
 export function afterRun({ salt, spent, run }: PinMemory, pins: CheckProgress['pins']): PinMemory {
   const failed = TOKEN_ROLES.filter((role) => pins[role] === 'refused' || pins[role] === 'unknown');
   return { salt, spent: [...new Set([...spent, ...failed.flatMap((role) => run?.granted[role] ?? [])])] };

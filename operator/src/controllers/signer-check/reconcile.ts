@@ -31,11 +31,11 @@ const AGAIN: Outcome = { kind: 'requeue', afterSeconds: 1 };
 interface Check {
   readonly deps: ControllerDeps;
   readonly signer: HsmSigner;
-  /** Never from a cache: a stale memory would allow another attempt. */
+  /** Reads from the API server. A stale cached PIN memory would allow another attempt. */
   read(type: ResourceType, name: string): Promise<KubeObject | undefined>;
 }
 
-/** Answers the latest request for a signer. One check runs at a time. */
+/** Handles the latest check request for a signer. One check runs at a time. */
 export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Outcome> {
   const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
   const cached = (type: ResourceType, name: string) => deps.informers.of<KubeObject>(type).get({ ...key, name });
@@ -113,7 +113,7 @@ function rejected(message: string): Ending {
   return podFailure('untried', message, "Check the namespace's quota and the cluster's admission policies.");
 }
 
-/** A pod without its image or configuration would only wait. */
+/** Fails early if the module's image or configuration is missing, because the pod would only stay pending. */
 async function missingInput({ deps, signer, read }: Check): Promise<Ending | undefined> {
   const { image, config } = signer.spec.module;
   if (!image && !deps.config.defaultImages.softhsm) {
@@ -151,7 +151,10 @@ async function podOf({ client }: ControllerDeps, { metadata }: KubeObject): Prom
   return items.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
 }
 
-/** The memory is written last: until then, a restarted operator reads the same ending again. */
+/**
+ * Publishes the report and cleans up. The PIN memory is written last, so a restarted operator repeats the earlier
+ * steps.
+ */
 async function finish(check: Check, memory: PinMemory, run: CheckRun, ending: Ending): Promise<void> {
   const { deps, signer } = check;
   const overruled = (one: CheckFinding): boolean =>

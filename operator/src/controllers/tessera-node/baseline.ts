@@ -4,7 +4,10 @@ import { containersOf, isServing, isUnchangedForLong } from '../../domain/tesser
 import { podIsReady } from '../../domain/workload/pod.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** `status.baseline`. A replaced pod leaves no trace, so only this shows whether a Tessera was failing before it got new images. */
+/**
+ * `status.baseline`: the images that a Tessera ran, and whether it was healthy. A replaced pod leaves no other record
+ * of whether it was failing before an image change.
+ */
 export type Baseline = NonNullable<TesseraNodeStatus['baseline']>;
 
 function imagesOf(pod: KubeObject): string[] {
@@ -16,8 +19,9 @@ function runs(pod: KubeObject, images: readonly string[]): boolean {
 }
 
 /**
- * Follows the health of the pods while they run the baseline's images, and stands still while they are replaced.
- * New images take over from healthy ones only after they have served for a while: a release may crash after its first minute.
+ * Computes the next baseline. It tracks pod health while the pods run the baseline's images, and is frozen while they
+ * are replaced. New images replace a healthy baseline only after serving for a while, because a release may crash after
+ * its first minute.
  */
 export function nextBaseline({
   tessera,
@@ -40,7 +44,7 @@ export function nextBaseline({
   return proven ? { images, healthy } : before;
 }
 
-/** Whether a Tessera was down before it got its new images, and still is. Waiting for it protects nothing. */
+/** Whether a Tessera was down before its image change and still is. Waiting for such a Tessera protects nothing. */
 export function isStillDown(baseline: Baseline | undefined, pods: readonly KubeObject[]): boolean {
   return baseline?.healthy === false && !pods.some(isServing) && pods.some((pod) => !runs(pod, baseline.images));
 }

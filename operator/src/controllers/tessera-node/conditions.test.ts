@@ -51,8 +51,8 @@ function told(change: Partial<TesseraObservation>) {
 
 const condition = (all: ReturnType<typeof told>, type: string) => all.conditions?.find((one) => one.type === type);
 
-describe('what the companions say', () => {
-  it('becomes status and conditions', () => {
+describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
+  it('shows the version, peers, database, JVM and keys of a healthy Tessera', () => {
     const all = tell({});
     expect(all).toMatchObject({
       version: '24.4.1',
@@ -70,7 +70,7 @@ describe('what the companions say', () => {
     });
   });
 
-  it('that a peer is away names it and why, unless the twin reaches it', () => {
+  it('names an unreachable peer and the error, unless the other replica reaches it', () => {
     const away = {
       peers: [{ name: 'bravo-tessera', url: 'https://b:9000/', reachable: false, error: 'ECONNREFUSED' }],
     };
@@ -81,7 +81,7 @@ describe('what the companions say', () => {
     expect(condition(tell(away, {}), 'PeersReachable')).toMatchObject({ status: 'True' });
   });
 
-  it('tells peers apart that have one name, by their organizations', () => {
+  it('distinguishes peers with the same name by organization', () => {
     const peers = peersOf(
       {
         ...observe().directory!,
@@ -108,13 +108,13 @@ describe('what the companions say', () => {
     });
   });
 
-  it('that the database is away names it', () => {
+  it('reports an unreachable database with its error', () => {
     const all = tell({ ready: false, database: { state: 'unreachable', message: 'it answered 500' } });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     expect(all.database).toMatchObject({ reachable: false, message: expect.stringContaining('it answered 500') });
   });
 
-  it('that the database takes nothing new names a full disk, and the pod stays in use', () => {
+  it('suggests a full disk when the database rejects writes, and still counts the pod', () => {
     const all = tell({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     expect(condition(all, 'DatabaseReachable')?.message).toMatch(/writes.*it answered 500.*disk/);
@@ -124,16 +124,20 @@ describe('what the companions say', () => {
   });
 
   it.each<[string, Partial<TesseraStatus> | undefined, string]>([
-    ['ends when the database stores again', {}, 'Serving'],
-    ['stays while the sidecar does not answer', undefined, 'DatabaseNotWritable'],
-    ['stays while the sidecar does not know', { database: { state: 'unknown', message: '' } }, 'DatabaseNotWritable'],
+    ['clears when the database accepts writes again', {}, 'Serving'],
+    ['persists while the sidecar does not respond', undefined, 'DatabaseNotWritable'],
+    [
+      'persists while the database state is unknown',
+      { database: { state: 'unknown', message: '' } },
+      'DatabaseNotWritable',
+    ],
   ])('DatabaseNotWritable %s', (_, answer, reason) => {
     const tessera = { ...tesseraNode(), status: tell({ database: { state: 'readOnly', message: 'full' } }) };
     const companions = [answer ? { at: now, status: says(answer) } : { at: now, error: 'refused' }];
     expect(condition(told({ tessera, companions }), 'Ready')?.reason).toBe(reason);
   });
 
-  it('a waiting rollout does not hide a full database', () => {
+  it('reports a full database even while a rollout is waiting', () => {
     const companions = [{ at: now, status: says({ database: { state: 'readOnly', message: 'full' } }) }];
     const observation = observe({ database: postgresReading(), pods: [pod()], companions });
     expect(verdict(observation, [], { kind: 'wait', message: 'for bravo.' })).toMatchObject({
@@ -143,7 +147,7 @@ describe('what the companions say', () => {
     });
   });
 
-  it('that a key is not loaded names it', () => {
+  it('names a key that is not loaded, and its pod', () => {
     const all = tell({ missingKeys: [PUBLIC_KEY] });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
     expect(condition(all, 'KeysAvailable')?.message).toContain('alpha-tessera-0');
@@ -151,22 +155,22 @@ describe('what the companions say', () => {
   });
 
   it.each<[string, Partial<TesseraStatus['jvm']>]>([
-    ['a limit that is not 0', { coreLimitZero: false }],
-    ['a filter that cannot be read', { coreFilterZero: undefined as never }],
-    ['a heap that is open', { heapOpenedBy: ['DisableAttachMechanism off'] }],
-    ['a companion of before, which does not tell of the heap', { heapOpenedBy: undefined as never }],
-    ['no JVM', { runtime: 'other' }],
-  ])('of dumps: %s is not off', (_, change) => {
+    ['the core size limit is not 0', { coreLimitZero: false }],
+    ['the core dump filter cannot be read', { coreFilterZero: undefined as never }],
+    ['the heap is accessible', { heapOpenedBy: ['DisableAttachMechanism off'] }],
+    ['an older sidecar does not report on the heap', { heapOpenedBy: undefined as never }],
+    ['the runtime is not a JVM', { runtime: 'other' }],
+  ])('does not report dumps as off when %s', (_, change) => {
     expect(tell({ jvm: { ...jvm, ...change } }).jvm?.dumpsOff).toBe(false);
   });
 
-  it('of two pods the one that may leave a dump is told, once its manager runs', () => {
+  it('reports the replica that can leave a dump, once its Tessera is running', () => {
     const open = { ...jvm, heapOpenedBy: ['-javaagent'] };
     expect(tell({}, { jvm: open }).jvm).toMatchObject({ dumpsOff: false, heapOpenedBy: ['-javaagent'] });
     expect(tell({}, { jvm: { ...jvm, runtime: 'other' }, reachable: false }).jvm?.dumpsOff).toBe(true);
   });
 
-  it('that a pod shows an expired certificate, whatever its Secret holds, names both', () => {
+  it('names the pod and the Secret when a pod serves an expired certificate', () => {
     const renewed: EnsuredCertificate = {
       secretName: 'alpha-tessera-tls',
       notAfter: '2026-05-01T00:00:00Z',
@@ -189,7 +193,7 @@ describe('what the companions say', () => {
     expect(condition(told(served('2026-03-02T00:00:00Z')), 'CertificatesValid')).toMatchObject({ status: 'True' });
   });
 
-  it('is not claimed while nobody answers', () => {
+  it('has Unknown conditions while no sidecar responds', () => {
     const all = tell(undefined);
     for (const type of ['KeysAvailable', 'DatabaseReachable', 'PeersReachable'])
       expect(condition(all, type)).toMatchObject({ status: 'Unknown', reason: 'NotObserved' });
@@ -203,17 +207,17 @@ it.each([
   ['24.4.0', 'True', '24.4.0.*24.4.2'],
   ['23.4.0', 'False', '23.4.0.*24.4.2'],
   ['unknown', 'False', 'unknown.*24.4.2'],
-])('version %s is supported: %s', (version, supported, words) => {
+])('version %s sets VersionSupported to %s', (version, supported, words) => {
   const found = condition(tell({ version }), 'VersionSupported');
   expect(found).toMatchObject({ status: supported, message: expect.stringMatching(words) });
 });
 
-it('of two versions the one that is not supported is told', () => {
+it('VersionSupported reports the unsupported version when replicas differ', () => {
   const found = condition(tell({ version: '24.4.2' }, { version: '23.4.0' }), 'VersionSupported');
   expect(found).toMatchObject({ status: 'False', message: expect.stringContaining('23.4.0') });
 });
 
-it('the last words of the container that opens keys are told', () => {
+it('the termination message of the keys container appears in KeysAvailable and Ready', () => {
   const { status: state, ...rest } = pod({ ready: false });
   const terminated = { exitCode: 1, message: 'KeyRefused: alpha-signer refuses key default' };
   const initContainerStatuses = [
@@ -225,7 +229,7 @@ it('the last words of the container that opens keys are told', () => {
     expect(condition(all, type)?.message).toContain('KeyRefused: alpha-signer refuses key default');
 });
 
-describe('Tessera that ends at its start', () => {
+describe('the conditions when Tessera exits at startup', () => {
   const hashicorp = {
     url: 'https://vault.data.svc:8200',
     secretEngine: 'kv',
@@ -263,7 +267,7 @@ describe('Tessera that ends at its start', () => {
   const password =
     'ERROR: Cause is Failed to initialize pool: FATAL: password authentication failed for user "tessera"';
 
-  it('without keys out of its vault: where, as whom, and what the vault said', () => {
+  it("name the vault path, the role and the vault's error when a key is refused", () => {
     const all = ending(refused, { tessera: inVault, keys: [vaulted] });
     const message = condition(all, 'KeysAvailable')?.message;
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
@@ -284,7 +288,7 @@ describe('Tessera that ends at its start', () => {
       'I/O error on POST request for "https://vault.database.svc:8200/v1/auth/x/login"',
     ],
     ['path', { secretName: 'sql/tessera' }, 'Status 403 Forbidden [kv/data/sql/tessera]: permission denied'],
-  ])('by a vault whose %s is called after a database: the database is not blamed', (_, change, words) => {
+  ])("do not blame the database when the vault's %s resembles a database name", (_, change, words) => {
     const vault = { publicKey: PUBLIC_KEY, hashicorp: { ...hashicorp, ...change } };
     const tessera = tesseraNode({ keys: [{ name: 'vaulted', vault }] });
     const all = ending(`ERROR: Cause is ${words}`, { tessera, keys: [vaulted], database: postgresReading() });
@@ -293,9 +297,9 @@ describe('Tessera that ends at its start', () => {
   });
 
   it.each([
-    ['since it hung at its start: what it said until then', '12:03:05', 'False'],
-    ['later, when it had come up: nothing is made of its log', '12:20:00', 'Unknown'],
-  ])('that was stopped %s', (_, finished, expected) => {
+    ['report the log of a Tessera that was killed while it hung at startup', '12:03:05', 'False'],
+    ['ignore the log of a Tessera that was stopped after it had started', '12:20:00', 'Unknown'],
+  ])('%s', (_, finished, expected) => {
     const message = `12:02:18 [Thread-5] ERROR c.a.c.i.AccessTokenCache - Failed to acquire a new access token.`;
     const [startedAt, finishedAt] = ['12:00:00', finished].map((time) => `2026-03-01T${time}Z`);
     const all = ending(message, { tessera: inVault, keys: [vaulted] }, { exitCode: 143, startedAt, finishedAt });
@@ -304,7 +308,7 @@ describe('Tessera that ends at its start', () => {
       expect(condition(all, 'KeysAvailable')?.message).toMatch(/Failed to acquire a new access token/);
   });
 
-  it('by its database: that is told of, and no key', () => {
+  it('attribute a database error to the database, not to the keys', () => {
     const all = ending(password, { tessera: inVault, keys: [vaulted], database: postgresReading() });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     for (const type of ['DatabaseReachable', 'Ready'])
@@ -312,21 +316,21 @@ describe('Tessera that ends at its start', () => {
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'Unknown' });
   });
 
-  it('by anything else: its own words', () => {
+  it('quote any other error in Ready', () => {
     expect(condition(ending('ERROR: Config validation issue'), 'Ready')?.message).toContain('Config validation issue');
   });
 
   it.each([
-    ['that was stopped', 143, false],
-    ['that is Ready since', 2, true],
-  ])('%s is no failure', (_, exitCode, ready) => {
+    ['was stopped by SIGTERM', 143, false],
+    ['has since become Ready', 2, true],
+  ])('report no failure for a container that %s', (_, exitCode, ready) => {
     expect(condition(ending(password, {}, { exitCode }, ready), 'DatabaseReachable')).toMatchObject({
       status: 'Unknown',
     });
   });
 });
 
-it('a lost key is told by both conditions, and stays in the status', () => {
+it('a lost key is reported in KeysAvailable and Ready, and stays in the status', () => {
   const tessera = {
     ...observe().tessera,
     status: { keys: [{ name: 'default', publicKey: PUBLIC_KEY, source: 'secretRef', current: true }] },
@@ -338,7 +342,7 @@ it('a lost key is told by both conditions, and stays in the status', () => {
   expect(all.keys).toEqual([{ name: 'default', publicKey: PUBLIC_KEY, source: 'secretRef', current: true }]);
 });
 
-it('the lost password of an embedded database is told of the database, and of no key', () => {
+it('a lost embedded database password is reported in DatabaseReachable, not in KeysAvailable', () => {
   const tessera = { ...observe().tessera, status: { publicKeys: [PUBLIC_KEY] } } as never;
   const companions = [{ at: now, status: says() }];
   const all = told({ tessera, companions, database: { kind: 'embedded', hasPassword: false } });
@@ -347,12 +351,12 @@ it('the lost password of an embedded database is told of the database, and of no
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'True' });
 });
 
-it('of a Postgres server status tells host and how Tessera proves itself, and no credential', () => {
+it('the status of a Postgres database has the host and authentication method, but no credential', () => {
   const database = postgresReading({ authentication: { kind: 'password', key: 'password', version: '7' } });
   expect(told({ database }).database).toEqual({ kind: 'Postgres', host: 'db.data.svc', authentication: 'Password' });
 });
 
-it('a pod that is not Ready and has no DNS names the Helm value', () => {
+it('the conditions name the Helm value when a pod is not Ready and cannot reach DNS', () => {
   const dns = { reachable: false, servers: ['10.96.0.10'] };
   const all = told({ pods: [pod({ ready: false })], companions: [{ at: now, status: says({ dns }) }] });
   const expected = { status: 'False', reason: 'DnsUnreachable', message: expect.stringContaining('networkPolicy.dns') };

@@ -21,7 +21,7 @@ const told = (type: string, status: Told['status'], reason: Reason, message: str
   message,
 });
 
-/** What the companions of the pods that run say, each with the name of its pod. */
+/** Returns the status reported by each responding Tessera sidecar, with its pod's name. */
 export function answers({ pods, companions }: TesseraObservation): { pod: string; status: TesseraStatus }[] {
   return pods.flatMap(({ metadata }, index) => {
     const status = companions?.[index]?.status;
@@ -29,7 +29,7 @@ export function answers({ pods, companions }: TesseraObservation): { pod: string
   });
 }
 
-/** Why nobody answers, for conditions that rest on it. */
+/** Explains why no sidecar responds, for the conditions that depend on one. */
 function silence({ pods, companions }: TesseraObservation): string {
   if (pods.length === 0) return 'No pod is running yet.';
   const [crash] = pods.flatMap((pod) => crashOf(pod) ?? []);
@@ -38,10 +38,9 @@ function silence({ pods, companions }: TesseraObservation): string {
   return error ? `The Tessera sidecar is not responding: ${error}.` : 'The Tessera sidecar has not been queried yet.';
 }
 
-/** Policies that look at keys. */
 const OF_KEYS: readonly Policy[] = [keySourcesAgree, keysUsable, keysKept, keysDiffer, signersUsable];
 
-/** Condition KeysAvailable: the keys are there, and what runs has them. */
+/** Builds the KeysAvailable condition: all keys exist, and the running pods have loaded them. */
 export function keysAvailable(observation: TesseraObservation): Told {
   const type = 'KeysAvailable';
   const [finding] = OF_KEYS.flatMap((policy) => policy(observation) ?? []);
@@ -81,7 +80,7 @@ export function keysAvailable(observation: TesseraObservation): Told {
   return told(type, 'True', reasons.KeysPresent, `${count}.`);
 }
 
-/** The last words of the container that puts keys into memory, where it failed. They name files and doors, never a key. */
+/** Returns the termination message of a failed `keys` container. It names files and gateways, never key material. */
 function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
   for (const { metadata, status } of pods) {
     const containers = (status?.initContainerStatuses ?? []) as {
@@ -105,8 +104,8 @@ interface Ended {
 }
 
 /**
- * Tessera asks a vault while it starts, and ends when it gets no key. It repeats the vault's answer, which names neither path nor role,
- * so they are named here.
+ * Describes a startup failure of a Tessera with vault keys. Tessera exits if it cannot fetch a key, and logs the
+ * vault's response. That response names neither path nor role, so this message adds them.
  */
 function vaultFailure(observation: TesseraObservation): string | undefined {
   const places = observation.tessera.spec.keys.flatMap(({ name, vault }) =>
@@ -117,10 +116,10 @@ function vaultFailure(observation: TesseraObservation): string | undefined {
   return `Tessera in pod ${failure.pod} exited before loading vault ${places.length === 1 ? 'key' : 'keys'} ${places.join(', ')}: ${failure.words}`;
 }
 
-/** What is wrong with a certificate that is there is told by CertificatesValid. */
+/** Reasons reported by DatabaseReachable. Problems with an existing certificate belong to CertificatesValid. */
 const DATABASE_REASONS: ReadonlySet<Reason> = new Set([reasons.DatabaseCredentialsNotFound, reasons.KeyLost]);
 
-/** Condition DatabaseReachable. */
+/** Builds the DatabaseReachable condition. */
 export function databaseReachable(observation: TesseraObservation): Told {
   const type = 'DatabaseReachable';
   const finding = databaseUsable(observation);
@@ -157,7 +156,7 @@ export function databaseReachable(observation: TesseraObservation): Told {
   return told(type, 'Unknown', reasons.NotObserved, silence(observation));
 }
 
-/** Peers by name: reachable when one of the pods reaches them. */
+/** Groups peer names by reachability. A peer is reachable if any pod reaches it. */
 export function peersSeen(observation: TesseraObservation): {
   readonly reachable: readonly string[];
   readonly unreachable: readonly { readonly name: string; readonly error?: string | undefined }[];
@@ -171,7 +170,7 @@ export function peersSeen(observation: TesseraObservation): {
   return { reachable, unreachable };
 }
 
-/** Condition PeersReachable. */
+/** Builds the PeersReachable condition. */
 export function peersReachable(observation: TesseraObservation, expected: number | undefined): Told {
   const type = 'PeersReachable';
   if (expected === 0) return told(type, 'True', reasons.OnlyManager, 'This is the only Tessera in the consortium.');
@@ -190,8 +189,8 @@ export function peersReachable(observation: TesseraObservation, expected: number
 }
 
 /**
- * Condition CertificatesValid where a running manager shows a certificate that has ended, although its Secret holds another one: Tessera reads it at its
- * start only, and something held its restart back for weeks.
+ * Builds a false CertificatesValid condition if Tessera serves an expired certificate although its Secret has a newer
+ * one. Tessera reads the certificate only at startup, so this happens when a restart is blocked for weeks.
  */
 export function endedAtItsPort(observation: TesseraObservation, now: Date): Told | undefined {
   const ended = answers(observation).flatMap(({ pod, status }) => {
@@ -204,7 +203,7 @@ export function endedAtItsPort(observation: TesseraObservation, now: Date): Told
   return told('CertificatesValid', 'False', reasons.CertificateExpired, message);
 }
 
-/** Condition VersionSupported: what runs says its version, and the table what is known of it. */
+/** Builds the VersionSupported condition from the versions that the pods report. */
 export function versionSupported(observation: TesseraObservation): Told {
   const type = 'VersionSupported';
   const versions = answers(observation).flatMap(({ status }) => status.version ?? []);

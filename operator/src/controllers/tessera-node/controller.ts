@@ -23,8 +23,8 @@ import { TesseraNodeReconciler } from './reconciler.ts';
 const CONCURRENCY = 4;
 
 /**
- * The controller of TesseraNodes.
- * @param paired stops of them and of nodes, which the controller of those notes as well
+ * Creates the TesseraNode controller.
+ * @param paired record of planned Tessera and geth stops, shared with the QuorumNode controller
  */
 export function tesseraNodeController(deps: ControllerDeps, paired = new PairedStops(deps)): Controller {
   const tesseras = deps.informers.of<KubeObject>(TESSERANODES);
@@ -55,7 +55,7 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
           isShared(configMap) ? tesseras.list(configMap.metadata.namespace).map(keyOf) : [],
       },
       {
-        // Which key seals.
+        // A signer's status has the sealing key.
         informer: deps.informers.of(HSMSIGNERS),
         keys: (signer: KubeObject) =>
           (tesseras.list() as unknown as TesseraNode[])
@@ -71,19 +71,19 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
   });
 }
 
-/** Where the transaction managers of an organization are. */
+/** Returns the namespaces in which an organization's Tesseras can run. */
 function places(namespace: string): string[] {
   return [namespace, segmentNamespace(namespace)];
 }
 
-/** The transaction manager that an object belongs to by its labels; keys have no owner to go by. */
+/** Maps an object to its TesseraNode by labels, because key Secrets have no owner reference. */
 function instanceKeys({ metadata }: KubeObject): Key[] {
   const instance = metadata.labels?.[labels.instance];
   if (metadata.labels?.[labels.component] !== 'tessera' || !instance) return [];
   return [{ namespace: metadata.namespace!, name: instance }];
 }
 
-/** ConfigMaps of the Consortium that every manager of the namespace reads. */
+/** Whether this is one of the Consortium's ConfigMaps that every TesseraNode in the namespace reads. */
 function isShared({ metadata }: KubeObject): boolean {
   const { organizationCa, operatorCa, membersCa, members } = objectNames;
   const directory = members(metadata.labels?.[labels.consortium] ?? '');

@@ -5,7 +5,8 @@ import type { PostgresReading } from './observation.ts';
 export const databaseUsable: Policy = ({ now, tessera, consortium, database, statefulSet }) => {
   if (!consortium || database.kind === 'unread') return undefined;
   if (database.kind === 'embedded') {
-    // Keys of a vault are known before anything was started; the StatefulSet is made after the password.
+    // Vault keys appear in the status before the first start, so also require the StatefulSet, which is created after
+    // the password.
     if (database.hasPassword || !tessera.status?.publicKeys?.length || !statefulSet) return undefined;
     return stalled(
       reasons.KeyLost,
@@ -28,7 +29,7 @@ function credentialsFinding({ secretName, authentication, cloudNativePg }: Postg
   if (credentials && given?.kind === 'unusable') {
     return waiting(reasons.CertificateInvalid, `Secret ${secretName}, ${by}, ${given.message}.`);
   }
-  // A pod that starts with it is refused; one that runs has its connections.
+  // The database would reject a new pod with this certificate. A running pod keeps its connections.
   if (given?.kind === 'usable' && given.notAfter <= now) {
     const message = `Secret ${secretName}, ${by}, contains a certificate that expired at ${given.notAfter.toISOString()}. Replace the certificate.`;
     return waiting(reasons.CertificateExpired, message);

@@ -9,7 +9,7 @@ import { rotationRequest } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import { homeOf } from './place.ts';
 
-/** Public key of a key that the status tells of; a status from before this version lists public keys alone. */
+/** Returns a key's public key as recorded in the status. A status from an older release has only `publicKeys`. */
 function toldKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
   const { keys, publicKeys } = tessera.status ?? {};
   if (keys) return keys.find(({ name }) => name === key.name)?.publicKey;
@@ -17,12 +17,14 @@ function toldKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReadi
   return publicKeys?.[tessera.spec.keys.findIndex(({ name }) => name === key.lineage)];
 }
 
-/** The public key that a key has for good, once it was told; one in a vault is what spec says. */
+/**
+ * Returns the recorded public key, which must never change. Undefined for a vault key, where the spec is authoritative.
+ */
 export function lastingKey(observation: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
   return key.source === 'vault' ? undefined : toldKey(observation, key);
 }
 
-/** Whether a key is made now: it is to be, and there never was one. */
+/** Whether to generate the key now: generation is requested, and the key has never existed. */
 export function isToBeMade(observation: TesseraObservation, key: KeyReading): boolean {
   const later = observation.keys.some((other) => other.lineage === key.lineage && other.generation > key.generation);
   return key.kind === 'missing' && key.generate && !later && toldKey(observation, key) === undefined;
@@ -77,7 +79,7 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
   );
 }
 
-/** A key that was used and is in the spec no more: what was sent to it could not be read any longer. */
+/** Reports keys that were removed from the spec after use. Payloads encrypted to them would become unreadable. */
 export const keysKept: Policy = (observation) => {
   const { tessera, consortium } = observation;
   const removed = consortium ? removedKeys(observation) : [];
@@ -98,8 +100,8 @@ export const keysKept: Policy = (observation) => {
 };
 
 /**
- * Keys of the status that are in the spec no more, and that nobody gave up. Those in Secrets are found by their names, and a loss is told as such; of an entry
- * that is a vault's, or gone, the public key alone says whether it is still there.
+ * Returns the recorded keys that were removed from the spec and not forgotten. Keys in Secrets are matched by name, and
+ * their loss is reported separately. Vault keys and removed entries are matched by public key.
  */
 export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>) {
   const entries = new Map(tessera.spec.keys.map((key) => [key.name, key]));
@@ -112,7 +114,7 @@ export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera
     const { lineage } = generationOf(name);
     const entry = entries.get(lineage);
     if (there.has(publicKey) || forgotten.has(publicKey)) return false;
-    // The name of an entry that is there stands for its new key.
+    // If the entry still exists, its name refers to the new key, so it cannot forget the old one.
     return entry ? entry.vault !== undefined : !forgotten.has(lineage);
   });
 }
@@ -121,7 +123,10 @@ function forgetRequests({ metadata }: TesseraNode): string[] {
   return (metadata.annotations?.[FORGET_KEY_ANNOTATION] ?? '').split(',').map((one) => one.trim());
 }
 
-/** Public keys that the user has given up with FORGET_KEY_ANNOTATION, sorted. A key that is still loaded is not among them. */
+/**
+ * Returns the sorted public keys that the user abandoned with `FORGET_KEY_ANNOTATION`, except those that are still
+ * loaded.
+ */
 export function forgottenKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>): string[] {
   const requests = forgetRequests(tessera);
   const byName = (tessera.status?.keys ?? []).filter(({ name }) => requests.includes(generationOf(name).lineage));
@@ -132,10 +137,10 @@ export function forgottenKeys({ tessera, keys }: Pick<TesseraObservation, 'tesse
 
 const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;
 
-/** Names of entries that are gone, and public keys, with commas between, that a person gives up. */
+/** Annotation with a comma-separated list of removed entry names and public keys that the user abandons. */
 export const FORGET_KEY_ANNOTATION = 'quorum-operator.io/forget-key';
 
-/** No Secret is that of two keys, and Tessera asks one vault of a kind. */
+/** Checks that no two keys share a Secret, and that there is only one vault of each type. */
 export const keySourcesAgree: Policy = ({ tessera }) => sameSecret(tessera) ?? otherVault(tessera);
 
 function sameSecret({ spec }: TesseraNode): Finding | undefined {
@@ -155,7 +160,10 @@ function sameSecret({ spec }: TesseraNode): Finding | undefined {
   return undefined;
 }
 
-/** One key that two entries name: after keysUsable, or a Secret that holds the key of another entry would be told as a choice between the two. */
+/**
+ * Reports a key that two entries share. It must run after `keysUsable`, or a Secret overwritten with another entry's
+ * key would be reported as a duplicate.
+ */
 export const keysDiffer: Policy = ({ keys }) => {
   const seen = new Map<string, KeyInUse>();
   for (const key of keys) {
@@ -185,7 +193,9 @@ function otherVault({ spec }: TesseraNode): Finding | undefined {
   return undefined;
 }
 
-/** The signers of sealed keys: needed where a key is to be made. Who opens them later is the signer's own affair. */
+/**
+ * Checks the signers of sealed keys. A signer must be ready only to generate a key: unsealing is left to its gateways.
+ */
 export const signersUsable: Policy = (observation) => {
   const { tessera, consortium, signers } = observation;
   if (!consortium) return undefined;
@@ -213,7 +223,7 @@ export const signersUsable: Policy = (observation) => {
   return undefined;
 };
 
-/** Why a rotation that is asked for cannot be made; undefined when it can, or none is asked for. */
+/** Returns why a requested rotation is impossible, or undefined if it is possible or none is requested. */
 export function rotationProblem(observation: TesseraObservation): string | undefined {
   const { tessera, keys } = observation;
   const request = rotationRequest(tessera);

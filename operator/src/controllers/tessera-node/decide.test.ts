@@ -44,28 +44,28 @@ const withPassword = (version?: string) =>
 const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string, string[]][] = [
   ['no Consortium', { consortium: undefined }, 'waiting', 'ConsortiumNotFound', ['Consortium demo']],
   [
-    'another environment',
+    "an environment that differs from the Consortium's",
     { tessera: { ...tesseraNode(), spec: { ...tesseraNode().spec, environment: 'Production' } } },
     'stalled',
     'EnvironmentMismatch',
     ['Production', 'Development'],
   ],
   [
-    'a namespace of its own that nobody prepares',
+    'a dedicated namespace that the Consortium does not declare',
     { tessera: inSegment() },
     'stalled',
     'SegmentNotDeclared',
     ['transactionManagers: Namespace', 'organization alpha'],
   ],
   [
-    'segment Namespace in the namespace of the organization',
+    "segment Namespace in the organization's namespace",
     { consortium: segmented, tessera: tesseraNode({ segment: 'Namespace' }) },
     'stalled',
     'NamespaceMismatch',
     ['demo-alpha', 'namespace demo-alpha-tessera'],
   ],
   [
-    'segment Shared in the namespace of transaction managers',
+    'segment Shared in the dedicated Tessera namespace',
     { consortium: segmented, tessera: inSegment({ segment: 'Shared' }) },
     'stalled',
     'NamespaceMismatch',
@@ -79,7 +79,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['demo-alpha/alpha-tessera'],
   ],
   [
-    'a signer that is not where the organization is',
+    "a signer missing from the organization's namespace",
     { consortium: segmented, tessera: inSegment({ keys: [sealed] }), keys: sealedMissing, signers: {} },
     'waiting',
     'SignerNotFound',
@@ -93,36 +93,36 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['DEFAULT_TESSERA_IMAGE'],
   ],
   [
-    'no bundle of members',
+    'a missing members CA bundle',
     { authorities: { organization: 'P', operator: 'P' } },
     'waiting',
     'OrganizationNotPrepared',
     ['members-ca'],
   ],
   [
-    'no key, none to be made',
+    'a missing key that is not to be generated',
     { keys: missing(false) },
     'waiting',
     'KeyNotFound',
     ['alpha-tessera-key', 'generate: true'],
   ],
-  ['key gone', { tessera: known, keys: missing(true) }, 'stalled', 'KeyLost', ['alpha-tessera-key', PUBLIC_KEY]],
+  ['a lost key', { tessera: known, keys: missing(true) }, 'stalled', 'KeyLost', ['alpha-tessera-key', PUBLIC_KEY]],
   [
-    'no key pair',
+    'an invalid key pair',
     { keys: [{ kind: 'invalid', ...one, secretName: 's', problem: 'too short' }] },
     'stalled',
     'KeyInvalid',
     ['too short'],
   ],
   [
-    'a key that is another than before',
+    'a key that differs from the recorded one',
     { tessera: known, keys: [{ ...keyReading, publicKey: 'b3RoZXI=' }] },
     'stalled',
     'KeyInvalid',
     ['b3RoZXI=', PUBLIC_KEY],
   ],
   [
-    'a key that rotation made gone',
+    'a lost key from a rotation',
     {
       tessera: {
         ...tesseraNode(),
@@ -145,14 +145,14 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['alpha-tessera-key-g2', 'TWO'],
   ],
   [
-    'the first key gone while a later one is there, whatever the status says',
+    'a lost first key that only a later generation reveals',
     { keys: [missing(true)[0]!, { ...keyReading, name: 'default-g2', generation: 2 }] },
     'stalled',
     'KeyLost',
     ['alpha-tessera-key'],
   ],
   [
-    'a key that is listed no more',
+    'a key removed from the spec',
     {
       tessera: {
         ...tesseraNode(),
@@ -220,7 +220,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     [PUBLIC_KEY, 'default (hsmSealed) and again (vault)'],
   ],
   [
-    'a Secret that holds the key of another entry',
+    "a Secret that holds another entry's key",
     {
       tessera: {
         ...tesseraNode({ keys: [sealed, inVault('again')] }),
@@ -236,14 +236,14 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['key default', 'OWN', 'backup'],
   ],
   [
-    'two vaults of one kind',
+    'two vaults of the same type',
     { tessera: tesseraNode({ keys: [inVault('a'), inVault('b', 'https://other.data.svc')] }), keys: [] },
     'stalled',
     'KeySourceUnsupported',
     ['a and b'],
   ],
   [
-    'credentials of the vault gone',
+    'missing vault credentials',
     {
       tessera: tesseraNode({ keys: [inVault('default')] }),
       keys: [{ kind: 'missing', ...one, source: 'vault', secretName: 'vault-login', generate: false }],
@@ -253,14 +253,14 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['vault-login'],
   ],
   [
-    'no password of the database',
+    'a missing database password',
     { database: withPassword() },
     'waiting',
     'DatabaseCredentialsNotFound',
     ['Secret db', 'password'],
   ],
   [
-    'a certificate for the database that has expired',
+    'an expired database client certificate',
     {
       database: postgresReading({
         secretName: 'own-tls',
@@ -277,22 +277,22 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
     ['Secret own-tls', '2026-03-01T11:00:00'],
   ],
   [
-    'no authority of the database',
+    'a missing database CA',
     { database: { ...withPassword('1'), caBundle: undefined } },
     'waiting',
     'DatabaseCredentialsNotFound',
     ['ConfigMap organization-ca'],
   ],
   [
-    'password of the database gone',
+    'a lost embedded database password',
     { tessera: known, database: { kind: 'embedded', hasPassword: false }, statefulSet: statefulSet('one') },
     'stalled',
     'KeyLost',
     ['alpha-tessera-database'],
   ],
-  ['no directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['demo']],
+  ['a missing member directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['demo']],
   [
-    'a manager not listed yet',
+    'a Tessera that the directory does not list yet',
     { managers: ['demo-delta/delta-tessera'] },
     'waiting',
     'DirectoryNotReady',
@@ -300,28 +300,29 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
   ],
 ];
 
-describe('what stands in the way of a transaction manager', () => {
-  it('is nothing when everything is there', () => expect(decide(observe())).toEqual([]));
+describe('the TesseraNode checks', () => {
+  it('pass when all inputs exist', () => expect(decide(observe())).toEqual([]));
 
-  it.each(cases)('%s', (_, change, kind, reason, words) => {
+  it.each(cases)('report %s', (_, change, kind, reason, words) => {
     const finding = headline(decide(observe(change)));
     expect(finding).toMatchObject({ kind, reason });
     for (const word of words) expect(finding!.message).toContain(word);
   });
 
-  it('is not a key that is about to be made', () => expect(decide(observe({ keys: missing(true) }))).toEqual([]));
+  it('pass when a missing key is about to be generated', () =>
+    expect(decide(observe({ keys: missing(true) }))).toEqual([]));
 
-  it('is not a new manager elsewhere, once it runs', () => {
+  it('ignore an unlisted Tessera once this one has started', () => {
     const managers = ['demo-delta/delta-tessera'];
     expect(decide(observe({ managers, statefulSet: statefulSet('one') }))).toEqual([]);
   });
 
-  it('is no lost password where keys of a vault are known before anything was started', () => {
+  it('report no lost password when vault keys are recorded before the first start', () => {
     expect(decide(observe({ tessera: known, database: { kind: 'embedded', hasPassword: false } }))).toEqual([]);
   });
 });
 
-it('a key that is another than before is told of at every look, not only at the first', () => {
+it('a key that differs from the recorded one is reported on every reconcile', () => {
   const keys = [{ ...keyReading, publicKey: 'b3RoZXI=' }];
   let tessera = known;
   for (let look = 0; look < 3; look += 1) {
@@ -333,53 +334,52 @@ it('a key that is another than before is told of at every look, not only at the 
   }
 });
 
-/** The pod, Ready or not since some minutes. */
+/** Returns the pod with its conditions' last transition set `minutes` ago. */
 function since(minutes: number, of: KubeObject): KubeObject {
   const lastTransitionTime = new Date(NOW.getTime() - minutes * 60_000).toISOString();
   const conditions = of.status?.conditions.map((condition: object) => ({ ...condition, lastTransitionTime }));
   return { ...of, status: { ...of.status, conditions } };
 }
 
-describe('another manager is waited for', () => {
+describe('the pod of another Tessera', () => {
   const failed = { ready: false, restartCount: 4, lastState: { terminated: { exitCode: 1 } } };
   const stuck = pod({ ready: false, deleting: true });
   const deletionTimestamp = '2026-03-01T11:54:00Z';
   it.each([
-    ['while its pod starts', since(4, pod({ ready: false })), true],
-    ['not when that does not end: its database may be down', since(6, pod({ ready: false })), false],
-    ['while its pod stops', pod({ deleting: true }), true],
-    ['not when its machine is lost with it', { ...stuck, metadata: { ...stuck.metadata, deletionTimestamp } }, false],
-    ['not when it serves', pod(), false],
-    ['not when it ends again and again', pod({ ready: false, geth: failed }), false],
+    ['counts as restarting while it starts', since(4, pod({ ready: false })), true],
+    ['stops counting as restarting after five minutes of starting', since(6, pod({ ready: false })), false],
+    ['counts as restarting while it terminates', pod({ deleting: true }), true],
     [
-      'nor while that waits for its next try',
+      'stops counting as restarting after five minutes of terminating',
+      { ...stuck, metadata: { ...stuck.metadata, deletionTimestamp } },
+      false,
+    ],
+    ['does not count as restarting while it serves', pod(), false],
+    ['does not count as restarting when it keeps crashing', pod({ ready: false, geth: failed }), false],
+    [
+      'does not count as restarting in CrashLoopBackOff',
       pod({ ready: false, geth: { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } } }),
       false,
     ],
   ])('%s', (_, other, expected) => expect(isRestarting(other, NOW)).toBe(expected));
 });
 
-describe('others may restart after a manager', () => {
+describe('the restart of a Tessera', () => {
   const failing = { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } };
   const homeless = pod({ ready: false });
   homeless.status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };
   it.each([
-    ['when its new pod serves', [pod()], 'uid-of-old', true],
-    [
-      'when that ends again and again: a wrong password is no restart',
-      [pod({ ready: false, geth: failing })],
-      'o',
-      true,
-    ],
-    ['not while it starts', [since(4, pod({ ready: false }))], 'uid-of-old', false],
-    ['when that does not end', [since(6, pod({ ready: false }))], 'uid-of-old', true],
-    ['not while it fits no machine', [homeless], 'uid-of-old', false],
-    ['not while the caches have the deleted pod', [pod()], pod().metadata.uid, false],
-    ['not while there is no pod', [], 'uid-of-old', false],
+    ['is over when the new pod serves', [pod()], 'uid-of-old', true],
+    ['is over when the new pod keeps crashing', [pod({ ready: false, geth: failing })], 'o', true],
+    ['continues while the new pod starts', [since(4, pod({ ready: false }))], 'uid-of-old', false],
+    ['is over after five minutes of starting', [since(6, pod({ ready: false }))], 'uid-of-old', true],
+    ['continues while the new pod is unschedulable', [homeless], 'uid-of-old', false],
+    ['continues while the deleted pod is still cached', [pod()], pod().metadata.uid, false],
+    ['continues while there is no pod', [], 'uid-of-old', false],
   ])('%s', (_, pods, deleted, expected) => expect(restartIsOver(pods, 1, deleted, NOW)).toBe(expected));
 });
 
-describe('an image with which another manager does not come up', () => {
+describe('an image on another Tessera', () => {
   const NEW = 'tessera:2';
   const running = (image: string, state: object = { ready: true }, ready = !('state' in state)): KubeObject => {
     const of = since(10, pod({ ready }));
@@ -396,20 +396,24 @@ describe('an image with which another manager does not come up', () => {
   const charlie = other('charlie-tessera', running(NEW));
 
   it.each([
-    ['that cannot be pulled', [bravo(waiting('ImagePullBackOff'))], [NEW]],
+    ['is marked as failed when it cannot be pulled', [bravo(waiting('ImagePullBackOff'))], [NEW]],
     [
-      'that cannot be pulled, though a machine that had it serves with it',
+      'is marked as failed when it cannot be pulled, even if one pod serves with a cached copy',
       [bravo(waiting('ErrImagePull')), charlie],
       [NEW],
     ],
-    ['with which it ends', [bravo(waiting('CrashLoopBackOff'))], [NEW]],
-    ['with which it hangs', [bravo({ ready: false, state: { running: {} } })], [NEW]],
-    ['not where its database is why', [bravo(waiting('CrashLoopBackOff'), true)], []],
-    ['not where others serve with it', [bravo(waiting('CrashLoopBackOff')), charlie], []],
-    ['not where it serves', [charlie], []],
+    ['is marked as failed when the container crashes', [bravo(waiting('CrashLoopBackOff'))], [NEW]],
+    [
+      'is marked as failed when the container never becomes Ready',
+      [bravo({ ready: false, state: { running: {} } })],
+      [NEW],
+    ],
+    ['is not blamed when the database is unreachable', [bravo(waiting('CrashLoopBackOff'), true)], []],
+    ['is not blamed when other Tesseras serve with it', [bravo(waiting('CrashLoopBackOff')), charlie], []],
+    ['is not blamed when that Tessera serves', [charlie], []],
   ])('%s', (_, managers, images) => expect([...failedImages(managers, NOW).keys()]).toEqual(images));
 
-  it('holds back who is to run it, and says so; not who changes something else', () => {
+  it('blocks only rollouts to that image once it has failed, and the message names it', () => {
     const failed = failedImages([bravo(waiting('ImagePullBackOff'))], NOW);
     const change = (from: string, to: string, ready = true) => {
       const { metadata, spec, status: seen } = running(from, { ready }, ready);
@@ -433,7 +437,7 @@ describe('an image with which another manager does not come up', () => {
   });
 });
 
-describe('restart of', () => {
+describe('the rollout decision', () => {
   const twin = (change: Parameters<typeof pod>[0] = {}) => {
     const { metadata, ...rest } = pod(change);
     return { ...rest, metadata: { ...metadata, name: 'alpha-validator-1', uid: 'uid-twin' } };
@@ -442,36 +446,41 @@ describe('restart of', () => {
   const old = pod({ revision: 'one' });
   const outdated = { statefulSet: statefulSet('two'), pods: [old] };
   it.each([
-    ['a current pod', { statefulSet: statefulSet('one'), pods: [pod()] }, undefined, 'none'],
-    ['an outdated pod', outdated, undefined, 'restart'],
+    ['leaves a current pod alone', { statefulSet: statefulSet('one'), pods: [pod()] }, undefined, 'none'],
+    ['restarts an outdated pod', outdated, undefined, 'restart'],
+    ['waits while another Tessera restarts', { ...outdated, restartingElsewhere: 'bravo-tessera' }, undefined, 'wait'],
+    ['waits while another Tessera holds the lock', outdated, 'demo-bravo/bravo-tessera', 'wait'],
     [
-      'an outdated pod while another restarts',
-      { ...outdated, restartingElsewhere: 'bravo-tessera' },
-      undefined,
-      'wait',
-    ],
-    ['an outdated pod while another holds the lock', outdated, 'demo-bravo/bravo-tessera', 'wait'],
-    [
-      'an outdated pod that is not Ready while another restarts',
+      'restarts an outdated pod that is not Ready, even while another Tessera restarts',
       { ...outdated, pods: [pod({ revision: 'one', ready: false })], restartingElsewhere: 'b' },
       undefined,
       'restart',
     ],
-    ['a pod that stops', { ...outdated, pods: [pod({ deleting: true })] }, undefined, 'underway'],
-    ['the first of two', { statefulSet: two, pods: [old, twin({ revision: 'one' })] }, undefined, 'restart'],
-    ['one of two while its twin is away', { statefulSet: two, pods: [old] }, undefined, 'underway'],
+    ['is under way while the pod terminates', { ...outdated, pods: [pod({ deleting: true })] }, undefined, 'underway'],
     [
-      'one of two while its twin starts',
+      'restarts the first of two outdated replicas',
+      { statefulSet: two, pods: [old, twin({ revision: 'one' })] },
+      undefined,
+      'restart',
+    ],
+    ['is under way while the other replica is missing', { statefulSet: two, pods: [old] }, undefined, 'underway'],
+    [
+      'is under way while the other replica starts',
       { statefulSet: two, pods: [old, twin({ revision: 'two', ready: false })] },
       undefined,
       'underway',
     ],
-    ['the other of two', { statefulSet: two, pods: [old, twin({ revision: 'two' })] }, undefined, 'restart'],
+    [
+      'restarts the second replica once the first is current',
+      { statefulSet: two, pods: [old, twin({ revision: 'two' })] },
+      undefined,
+      'restart',
+    ],
   ])('%s', (_, observation, lockedBy, kind) => {
     expect(rollout(observe(observation), lockedBy).kind).toBe(kind);
   });
 
-  it('tells what is new', () => {
+  it('names the change that causes a restart', () => {
     const say = (annotations: Record<string, string>, secretName: string) => ({
       metadata: { annotations },
       spec: { volumes: [{ name: 'config', secret: { secretName } }], containers: [{ image: 'i' }] },
@@ -492,12 +501,12 @@ describe('restart of', () => {
   });
 });
 
-describe('status', () => {
+describe('the TesseraNode status', () => {
   const now = new Date('2026-03-01T12:00:00Z');
   const tell = (observation: TesseraObservation) =>
     status(observation, verdict(observation, decide(observation), { kind: 'none' }), now);
 
-  it('says address and keys of a manager that serves', () => {
+  it('lists the URL and public keys of a serving Tessera', () => {
     const serving = tell(observe({ statefulSet: statefulSet('one'), pods: [pod()] }));
     expect(serving).toMatchObject({
       observedGeneration: 1,
@@ -510,7 +519,7 @@ describe('status', () => {
     });
   });
 
-  it('keeps a public key whose Secret is gone, and one whose Secret was not read', () => {
+  it('keeps a public key whose Secret is gone or was not read', () => {
     expect(tell(observe({ tessera: known, keys: missing(true) })).publicKeys).toEqual([PUBLIC_KEY]);
     expect(tell(observe({ tessera: known, keys: [], database: { kind: 'unread' } })).publicKeys).toEqual([PUBLIC_KEY]);
   });
@@ -525,21 +534,21 @@ describe('status', () => {
   });
 });
 
-describe('a key', () => {
-  it('is X25519: the public key follows from the private one (RFC 7748, 6.1)', () => {
+describe('a Tessera key', () => {
+  it('derives its public key by X25519 (RFC 7748, section 6.1)', () => {
     const privateKey = Buffer.from('5dab087e624a8a4b79e17f8b83800ee66f3bb1292618b6fd1c2f8b27ff88e0eb', 'hex');
     const publicKey = Buffer.from('de9edb7d7b7dc1b4d35b61c2ece435373f8343c85b78674dadfc7e146f882b4f', 'hex');
     expect(publicKeyOf(privateKey.toString('base64'))).toBe(publicKey.toString('base64'));
   });
 
-  it('is new each time and consistent', () => {
+  it('is generated as a fresh, matching 32-byte pair', () => {
     const [first, second] = [generateTesseraKey(), generateTesseraKey()];
     expect(first.privateKey.equals(second.privateKey)).toBe(false);
     expect(publicKeyOf(first.privateKey.toString('base64'))).toBe(first.publicKey);
     expect(first.privateKey).toHaveLength(32);
   });
 
-  it('of another length is refused, and the error does not quote it', () => {
+  it('of the wrong length is refused without being quoted in the error', () => {
     expect(() => publicKeyOf('c2VjcmV0')).toThrow(/32 bytes/);
     expect(() => publicKeyOf('c2VjcmV0')).not.toThrow(/c2VjcmV0/);
   });

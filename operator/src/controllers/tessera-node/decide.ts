@@ -25,7 +25,10 @@ export const segmentDeclared: Policy = ({ tessera, consortium }) => {
   };
 };
 
-/** Certificates and sealed keys name organization and TesseraNode, and no namespace: of two with one name each would open the other's. */
+/**
+ * Requires a name that is unique in the organization. Certificates and sealed keys do not include the namespace, so two
+ * TesseraNodes with one name could unseal each other's keys.
+ */
 export const nameUnique: Policy = ({ tessera, namesake }) =>
   namesake === undefined
     ? undefined
@@ -47,7 +50,7 @@ export const imageKnown: Policy = (observation) =>
           : 'spec.image is not set. Outside the Development environment, it must reference an image by digest.',
       );
 
-/** The first start waits for the address, since the URL is part of what it starts with and of what others know it by. */
+/** Waits for the external address, because Tessera's URL is part of its configuration and identifies it to peers. */
 export const reachableFromOutside: Policy = (observation) => {
   const endpoint = externalEndpoint(observation);
   if (endpoint.kind === 'pending') return waiting(reasons.ExposurePending, endpoint.message);
@@ -76,8 +79,8 @@ export const nodesAuthorityUsable: Policy = ({ tessera, nodesAuthority }) => {
 };
 
 /**
- * The first start waits until the directory lists all managers of this cluster: the list of peers is read at the start only, so a
- * manager that started without one of them would have to start again.
+ * Delays the first start until the directory lists all Tesseras in this cluster. Tessera reads its peers only at
+ * startup, so an incomplete list would cause another restart.
  */
 export const directoryListsAll: Policy = ({ consortium, directory, managers, statefulSet }) => {
   if (!consortium || (directory && statefulSet)) return undefined;
@@ -93,7 +96,10 @@ export const directoryListsAll: Policy = ({ consortium, directory, managers, sta
   );
 };
 
-/** Tessera reads the setting only at startup, and with the wrong one it refuses the payloads of its peers. */
+/**
+ * Waits for the genesis. Tessera reads the privacy enhancements setting only at startup, and with the wrong value it
+ * refuses its peers' payloads.
+ */
 const genesisKnown: Policy = (observation) =>
   observation.consortium && privacyEnhancementsOf(observation) === undefined
     ? waiting(
@@ -120,22 +126,25 @@ const policies: readonly Policy[] = [
   directoryListsAll,
 ];
 
-/** Everything that stands in the way, in the order in which a person would want to know. */
+/** Returns all findings, in order of priority. */
 export function decide(observation: TesseraObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
 }
 
-/** What to tell first: a fault that needs a person before one that passes. */
+/** Picks the finding to report. A stalled finding takes precedence over a waiting one. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }
 
-/** The image that Tessera runs from: the resource's, or in Development the operator's default. */
+/** Returns `spec.image`, or in Development the operator's default image. */
 export function tesseraImage({ tessera, operator }: TesseraObservation): string | undefined {
   return tessera.spec.image ?? (tessera.spec.environment === 'Development' ? operator.defaultTesseraImage : undefined);
 }
 
-/** Undefined until an imported genesis is stored. A genesis to be created is known from the spec before that. */
+/**
+ * Whether the genesis enables privacy enhancements. Undefined until an imported genesis is stored. For a genesis to be
+ * created, the spec decides.
+ */
 export function privacyEnhancementsOf({ consortium }: Pick<TesseraObservation, 'consortium'>): boolean | undefined {
   const genesis = consortium?.status?.genesis ?? consortium?.spec.genesis.create;
   return genesis && genesis.privacyEnhancements === true;

@@ -41,16 +41,26 @@ describe('a pod on a cordoned Kubernetes node', () => {
     observe({ pods: [serving], cordoned: ['cordoned'], ...change });
 
   it.each<[string, Partial<TesseraObservation>, string, number]>([
-    ['gets a turn', {}, 'due', 1],
-    ['needs none when it is not Ready', { pods: [pod('a-0', 'starting', 'cordoned')] }, 'none', 0],
-    ['needs none beside a Ready replica', { tessera, pods: [serving, second] }, 'none', 1],
-    ['stays as the last replica', { tessera, pods: [stranded, second] }, 'held', 1],
+    ['gets an eviction turn', {}, 'due', 1],
+    ['needs no turn when it is not Ready', { pods: [pod('a-0', 'starting', 'cordoned')] }, 'none', 0],
+    ['needs no turn beside a Ready replica', { tessera, pods: [serving, second] }, 'none', 1],
+    ['cannot be evicted as the last serving replica', { tessera, pods: [stranded, second] }, 'held', 1],
     ['waits for another Tessera that restarts', { restartingElsewhere: 'b' }, 'waiting', 0],
     ['waits for another Tessera that is Pending', { pendingElsewhere: 'b' }, 'waiting', 0],
     ['waits for a budget that an earlier operator process opened', { evictableElsewhere: true }, 'due', 0],
-    ['stays when its replacement would get a failed image', badImage, 'held', 0],
-    ['stays during a restart', { statefulSet: surging, pods: [serving, pod('a-1', 'starting', 'x')] }, 'held', 0],
-    ['goes as the second pod when the first is stranded', { statefulSet: surging, pods: [stranded, second] }, 'due', 2],
+    ['cannot be evicted when its replacement would get a failed image', badImage, 'held', 0],
+    [
+      'cannot be evicted during a restart',
+      { statefulSet: surging, pods: [serving, pod('a-1', 'starting', 'x')] },
+      'held',
+      0,
+    ],
+    [
+      'can be evicted as the second pod when the first is stranded',
+      { statefulSet: surging, pods: [stranded, second] },
+      'due',
+      2,
+    ],
   ])('%s', (_, change, kind, maxUnavailable) => {
     expect(drain(observed(change)).kind).toBe(kind);
     const turns = new EvictionTurns(new RolloutLock(() => NOW));
@@ -58,7 +68,7 @@ describe('a pod on a cordoned Kubernetes node', () => {
   });
 });
 
-/** Tesseras with one pod each, all on cordoned Kubernetes nodes, on a simulated clock. */
+/** Simulates single-replica Tesseras that all run on cordoned Kubernetes nodes, with a fake clock. */
 function cordonedCluster(names: readonly string[]) {
   let now = NOW;
   const lock = new RolloutLock(() => now);
@@ -120,7 +130,7 @@ describe('with all Kubernetes nodes cordoned at once', () => {
     },
   );
 
-  it('a budget stays open while nobody else waits', () => {
+  it('a budget stays open while no other Tessera waits', () => {
     const cluster = cordonedCluster(['a']);
     for (let count = 0; count < 400; count++) {
       cluster.tick();
@@ -128,7 +138,7 @@ describe('with all Kubernetes nodes cordoned at once', () => {
     }
   });
 
-  it('a rollout finds the lock free for longer than its ten seconds between attempts', () => {
+  it("the lock is free between turns for longer than a rollout's ten-second retry interval", () => {
     const cluster = cordonedCluster([...'ab']);
     let trace = '';
     for (let count = 0; count < 20; count++) {

@@ -3,15 +3,18 @@ import { surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** Where a serving pod on a cordoned Kubernetes node stands. The disruption budget never protects a pod that is not Ready. */
+/**
+ * Eviction state of a serving pod on a cordoned Kubernetes node. The disruption budget never protects a pod that is not
+ * Ready.
+ */
 export type Drain =
-  /** No serving pod is on a cordoned node, or the standing budget of two replicas allows its eviction. */
+  /** No serving pod is on a cordoned node, or the normal budget for two replicas allows its eviction. */
   | { readonly kind: 'none' }
-  /** Evicting it would cause an outage that its replacement does not end. */
+  /** Eviction would cause an outage that the replacement pod would not end. */
   | { readonly kind: 'held'; readonly message: string }
-  /** It needs a turn, and another Tessera is down for the moment. */
+  /** The pod needs an eviction turn, but another Tessera is temporarily down. */
   | { readonly kind: 'waiting'; readonly message: string }
-  /** It needs a turn. */
+  /** The pod needs an eviction turn and may take one. */
   | { readonly kind: 'due'; readonly message: string };
 
 export function drain(observation: TesseraObservation): Drain {

@@ -14,14 +14,14 @@ export interface Workload {
   readonly statefulSet?: KubeObject | undefined;
   readonly budget?: KubeObject | undefined;
   readonly pods: readonly KubeObject[];
-  /** One of its pods is on a cordoned Kubernetes node. */
+  /** Whether one of its pods is on a cordoned Kubernetes node. */
   readonly cordoned: boolean;
 }
 
 /**
- * What the other Tesseras of the consortium hold back.
- * @param ownPods count in favour of an image, never against it
- * @param nodesRunning see failedImages
+ * Summarizes the states of the consortium's other Tesseras that can delay a restart or eviction.
+ * @param ownPods count as evidence for an image, never against it
+ * @param nodesRunning see `failedImages`
  */
 export function elsewhere(
   others: readonly Workload[],

@@ -6,26 +6,26 @@ import { drain } from './drain.ts';
 import type { TesseraObservation } from './observation.ts';
 import { frameOf } from './plan.ts';
 
-/** How often a TesseraNode that has or awaits a turn is reconciled. */
+/** Requeue delay for a TesseraNode that has or awaits an eviction turn. */
 export const TURN_POLL_SECONDS = 3;
 /** Length of a turn while others wait. `kubectl drain` retries every five seconds. */
 const OPEN_MS = 20_000;
-/** The lock outlasts the open budget, so that an eviction in the last moment shows in the cache first. */
+/** Time for which the lock outlasts the open budget, so that a last-moment eviction reaches the cache first. */
 const CLOSING_MS = 2_000;
 /** Gap between two turns for a waiting rollout, which retries every ten seconds. */
 const PAUSE_MS = 12_000;
-/** A TesseraNode that stops asking loses its place in the queue. */
+/** A TesseraNode that has not requested a turn for this long loses its place in the queue. */
 const QUEUED_MS = 15_000;
 
 interface Turn {
-  /** Uid of the first pod, by which the lock recognizes its replacement. */
+  /** UID of the first pod, by which the lock recognizes its replacement. */
   readonly pod: string;
   readonly openedAt: number;
   closedAt?: number;
 }
 
 interface Queue {
-  /** When each TesseraNode last asked, in order of arrival. */
+  /** Time of each TesseraNode's last request, in order of arrival. */
   readonly askedAt: Map<string, number>;
   pausedUntil: number;
 }
@@ -37,7 +37,7 @@ interface Queue {
 export class EvictionTurns {
   readonly #lock: RolloutLock;
   readonly #turns = new Map<string, Turn>();
-  /** By consortium. */
+  /** Keyed by consortium. */
   readonly #queues = new Map<string, Queue>();
 
   constructor(lock: RolloutLock) {

@@ -5,13 +5,13 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 
-it('the example for Production is accepted', () => {
+it('the Production example is a valid TesseraNode', () => {
   const example = parse(readFileSync(join(repository, 'examples', 'tessera-production.yaml'), 'utf8'));
   const spec = tesseraNodeSpec.parse(example.spec);
   expect(spec).toMatchObject({ environment: 'Production', replicas: 2, keys: [{ hsmSealed: {} }] });
 });
 
-it('the one with CloudNativePG logs in by the certificate that its DatabaseRole makes, and by nothing else', () => {
+it("the CloudNativePG example allows login only with its DatabaseRole's certificate", () => {
   const text = readFileSync(join(repository, 'examples', 'tessera-cloudnativepg.yaml'), 'utf8');
   const manifests = parseAllDocuments(text).map((document) => document.toJS());
   const of = (kind: string) => manifests.find((manifest) => manifest.kind === kind);

@@ -27,7 +27,7 @@ const unique = Date.now().toString(36);
 const consortium = `tx${unique}`;
 const alpha = `${consortium}-alpha`;
 const bravo = `${consortium}-bravo`;
-/** Both managers are called this. */
+/** Name of both TesseraNodes. */
 const name = 'tessera';
 const service = `${name}-p2p-external`;
 const remote = { cidrs: ['198.51.100.0/24'], tesseraUrls: ['https://198.51.100.4:9000/'] };
@@ -46,7 +46,7 @@ const url = (expected: RegExp) =>
   }, `status.url matches ${expected}`);
 const templateOf = async (namespace: string) => (await get(STATEFULSETS, name, namespace))?.spec.template.spec;
 
-/** What a manager is started with. */
+/** Reads a Tessera's own URL and its peers from its configuration Secret. */
 async function configOf(namespace: string): Promise<{ own: string; peers: string[] } | undefined> {
   const volumes: { name: string; secret: { secretName: string } }[] = (await templateOf(namespace))?.volumes ?? [];
   const secret = volumes.find((volume) => volume.name === 'config')?.secret.secretName;
@@ -56,7 +56,7 @@ async function configOf(namespace: string): Promise<{ own: string; peers: string
   return { own: `${serverConfigs[0].serverAddress}/`, peers: peer.map((one: { url: string }) => one.url) };
 }
 
-/** All that goes by the URL of alpha's manager: itself, its certificate, and the others. */
+/** Checks that alpha's URL is in its own configuration, its certificate and bravo's peer list. */
 async function isUsed(expected: string): Promise<void> {
   await eventually(async () => (await configOf(alpha))?.own === expected, `it is started with ${expected}`);
   await eventually(
@@ -100,8 +100,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('a transaction manager that members outside the cluster reach', () => {
-  it('by a load balancer waits for its address, says so, and holds up no other', async () => {
+describe('a Tessera exposed outside the cluster', () => {
+  it("waits for its load balancer's address without blocking other Tesseras", async () => {
     await client.create(TESSERANODES, manager('alpha', { type: 'LoadBalancer' }));
     const condition = await eventually(async () => {
       const found = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
@@ -117,7 +117,7 @@ describe('a transaction manager that members outside the cluster reach', () => {
     });
   });
 
-  it('starts when the balancer has one, which is its URL for everybody', async () => {
+  it("starts with the load balancer's address as its URL, which peers also use", async () => {
     const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
     const key = { namespace: alpha, name: service };
     await client.patch(SERVICES, key, { status: { loadBalancer } }, { subresource: 'status' });
@@ -125,7 +125,7 @@ describe('a transaction manager that members outside the cluster reach', () => {
     expect((await templateOf(bravo)).hostAliases).toBeUndefined();
   });
 
-  it('lets in remote ranges alone', async () => {
+  it("admits only the remote members' address ranges", async () => {
     const { ingress } = (await get(NETWORKPOLICIES, name))!.spec;
     const rule = ingress.find(({ ports }: { ports: { port: number }[] }) => ports[0]!.port === 9000);
     expect(rule.from.slice(1)).toEqual([{ ipBlock: { cidr: '198.51.100.0/24' } }]);
@@ -133,7 +133,7 @@ describe('a transaction manager that members outside the cluster reach', () => {
     expect(closed).not.toContain('ipBlock');
   });
 
-  it('by a node port and a name has both in its URL; the name leads to it within the cluster', async () => {
+  it('uses the host name and node port in its URL, and in-cluster peers get a host alias', async () => {
     await expose({ type: 'NodePort', address: 'tm.alpha.example' });
     const found = await url(/^https:\/\/tm\.alpha\.example:3[0-9]{4}\/$/);
     await isUsed(found);
@@ -148,7 +148,7 @@ describe('a transaction manager that members outside the cluster reach', () => {
     expect((await templateOf(alpha)).hostAliases).toBeUndefined();
   });
 
-  it('is closed again when that is not asked for any more', async () => {
+  it('loses its external Service and ingress rule when exposure is removed', async () => {
     await expose(null);
     await eventually(async () => !(await get(SERVICES, service)), 'the Service is gone');
     await isUsed(await url(/^https:\/\/tessera\..+\.svc\.cluster\.local:9000\/$/));

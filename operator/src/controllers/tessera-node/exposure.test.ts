@@ -18,17 +18,17 @@ const tell = (observation: TesseraObservation) =>
   status(observation, verdict(observation, decide(observation), { kind: 'none' }), observation.now);
 const portOf = (observation: TesseraObservation) => externalServiceOf(observation)?.spec?.ports[0];
 
-describe('the URL of a transaction manager', () => {
+describe('the URL of a Tessera', () => {
   it.each<[string, TesseraObservation, string, { dnsNames: string[]; ipAddresses: string[] }]>([
-    ['in the cluster alone', observe(), inCluster, { dnsNames: hosts, ipAddresses: [] }],
+    ['without exposure', observe(), inCluster, { dnsNames: hosts, ipAddresses: [] }],
     [
-      'at a balancer',
+      'behind a load balancer',
       exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer', { ingress: [{ ip: '203.0.113.9' }] })),
       'https://203.0.113.9:9000/',
       { dnsNames: hosts, ipAddresses: ['203.0.113.9'] },
     ],
     [
-      'at a node port',
+      'on a node port',
       exposed({ type: 'NodePort', address: 'tm.example' }, externalService('NodePort', { nodePort: 31900 })),
       'https://tm.example:31900/',
       { dnsNames: [...hosts, 'tm.example'], ipAddresses: [] },
@@ -39,14 +39,14 @@ describe('the URL of a transaction manager', () => {
       'https://[2001:db8::7]:443/',
       { dnsNames: hosts, ipAddresses: ['2001:db8::7'] },
     ],
-  ])('%s is what it gives as its own, what its certificate is for, and what the status says', (_, of, url, names) => {
+  ])('%s is the same in the configuration, the certificate and the status', (_, of, url, names) => {
     const [p2p] = tesseraConfig(frameOf(of), planOf(of)).serverConfigs;
     expect(`${p2p!.serverAddress}/`).toBe(url);
     expect(certificateNames(frameOf(of))).toEqual(names);
     expect(tell(of).url).toBe(url);
   });
 
-  it('is waited for, and what runs keeps the one of before', () => {
+  it('is pending without an address, and a running Tessera keeps its previous URL', () => {
     const pending = exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer'));
     expect(decide(pending)).toMatchObject([{ kind: 'waiting', reason: 'ExposurePending', blocks: 'template' }]);
     expect(tell(pending).url).toBeUndefined();
@@ -54,14 +54,14 @@ describe('the URL of a transaction manager', () => {
     expect(tell(running).url).toBe(inCluster);
   });
 
-  it('with an address that is none is refused', () => {
+  it('is refused for an invalid address', () => {
     const finding = decide(exposed({ type: 'Address', address: '203.0.113.300' }))[0];
     expect(finding).toMatchObject({ kind: 'stalled', reason: 'ExposureInvalid' });
   });
 });
 
-describe('the Service for managers outside the cluster', () => {
-  it('has the port of the URL, and keeps the node port that it got', () => {
+describe('the external Service of a Tessera', () => {
+  it("uses the URL's port and keeps its allocated node port", () => {
     const exposure = { type: 'NodePort', address: 'tm.example' };
     expect(portOf(exposed(exposure))).toMatchObject({ port: 9000, targetPort: 9000 });
     const given = exposed(exposure, externalService('NodePort', { nodePort: 31900 }));
@@ -73,7 +73,7 @@ describe('the Service for managers outside the cluster', () => {
     expect(externalServiceOf(observe())).toBeUndefined();
   });
 
-  it('asks a balancer for its wall, unless others in this cluster come by the same address', () => {
+  it('sets load balancer source ranges only if the cluster has no other Tessera', () => {
     const cidrs = ['198.51.100.0/24'];
     const organizations = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ name }));
     const echo = { name: 'echo', hosted: false, remote: { cidrs } };
@@ -85,7 +85,7 @@ describe('the Service for managers outside the cluster', () => {
   });
 });
 
-describe('a manager of this cluster that has a name outside', () => {
+describe('the external host name of an in-cluster Tessera', () => {
   const directory = (...urls: string[]) => ({
     ...observe().directory!,
     organizations: urls.map((url, index) => ({
@@ -100,20 +100,20 @@ describe('a manager of this cluster that has a name outside', () => {
       : undefined;
   const aliases = (...urls: string[]) => aliasesWithin(directory(...urls), own, 'cluster.local', service);
 
-  it('is reached by it within the cluster', () => {
+  it('is aliased to its cluster IP', () => {
     const within = 'https://tessera.demo-2.svc.cluster.local:9000/';
     expect(aliases('https://a.example:9000/', 'https://b.example:9000/', within, 'https://e.example:9000/')).toEqual([
       { ip: '10.96.0.1', hostnames: ['b.example'] },
     ]);
   });
 
-  it('shares it with no other: then the name leads where it leads', () => {
+  it('gets no alias if it is shared or is an IP address', () => {
     expect(aliases('https://a.example:1/', 'https://b.example:1/', 'https://b.example:2/')).toEqual([]);
     expect(aliases('https://a.example:1/', 'https://203.0.113.7:1/', 'https://[2001:db8::7]:1/')).toEqual([]);
   });
 });
 
-it('on another cluster domain the URL, the certificate and the configuration use that domain', () => {
+it('the URL, the certificate and the configuration use a custom cluster domain', () => {
   const of = observe({ operator: { ...observe().operator, clusterDomain: 'corp.example' } });
   const host = 'alpha-tessera.demo-alpha.svc.corp.example';
   expect(knownUrl(of.tessera, 'corp.example')).toBe(`https://${host}:9000/`);

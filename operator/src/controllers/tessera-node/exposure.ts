@@ -6,7 +6,7 @@ import { peerUrl } from '../../domain/tessera/frame.ts';
 import { type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
 import type { HostAlias, TesseraObservation } from './observation.ts';
 
-/** Where transaction managers outside the cluster reach port 9000 of this one. */
+/** Returns the address at which Tesseras outside the cluster reach this Tessera's P2P port. */
 export function externalEndpoint({
   tessera,
   externalService: service,
@@ -17,8 +17,8 @@ export function externalEndpoint({
 }
 
 /**
- * The names by which managers of this cluster are reached from outside, each with the cluster IP that leads there from within: so private transactions
- * among them do not leave the cluster, where policies know them. A name that several share cannot be led to one of them.
+ * Maps the external host names of this cluster's Tesseras to their cluster IPs. Private transactions between them then
+ * stay in the cluster, where NetworkPolicies can match the pods. A host name that several Tesseras share gets no alias.
  */
 export function aliasesWithin(
   directory: MemberDirectory | undefined,
@@ -39,7 +39,7 @@ export function aliasesWithin(
   });
 }
 
-/** Of a URL: an IPv6 address stands in brackets there. */
+/** Whether a URL's host is an IP address. IPv6 addresses are in brackets. */
 function isAddress(host: string): boolean {
   return isIP(host) !== 0 || host.startsWith('[');
 }

@@ -6,7 +6,7 @@ import { externalTesseraService } from './build/service.ts';
 import type { TesseraObservation } from './observation.ts';
 import { accessOf, frameOf } from './plan.ts';
 
-/** The way in for transaction managers outside the cluster; closed when it is not asked for any more. */
+/** Applies the Service for Tesseras outside the cluster, or deletes it when exposure is turned off. */
 export async function applyExternalService(
   deps: Pick<ControllerDeps, 'client' | 'applier'>,
   observation: TesseraObservation,
@@ -31,7 +31,8 @@ export function externalServiceOf(observation: TesseraObservation): KubeObject |
   const service = externalTesseraService(frameOf(observation), {
     type,
     nodePort: type === 'NodePort' ? allocated : undefined,
-    // Others in this cluster use the address of the balancer as well, and kube-proxy would refuse them; the NetworkPolicy lets in whom it is for.
+    // In-cluster peers also use the load balancer's address, and kube-proxy would block them. The NetworkPolicy still
+    // restricts access.
     sources: managers.length > 1 ? [] : accessOf(observation).remote.cidrs,
   });
   return withSettings(service, tessera.spec.exposure, externalService);

@@ -15,7 +15,7 @@ const waiting = (reason: string) => ({ ready: false, state: { waiting: { reason 
 const notReady = { ready: false, state: { running: {} } };
 const ago = (minutes: number): string => new Date(NOW.getTime() - minutes * 60_000).toISOString();
 
-/** Ready unless a container's status is given. */
+/** Builds a pod that is Ready unless `statuses` overrides a container. */
 function pod(sidecar: string, statuses: Record<string, object> = {}, minutes = 10, tessera = 'tessera:1'): KubeObject {
   const of = (name: string) => ({ name, ...(statuses[name] ?? { ready: true }) });
   const status = Object.keys(statuses).length === 0 ? 'True' : 'False';
@@ -69,7 +69,7 @@ describe('a new sidecar image', () => {
     ['was already failing', [[crashing, { baseline: down }]]],
     ['was already failing, and cannot pull it', [[notPulled, { baseline: down }]]],
     [
-      'was already failing, like another',
+      'was already failing, as was a second one',
       [
         [crashing, { baseline: down }],
         [crashing, { baseline: down }],
@@ -86,18 +86,21 @@ describe('a new sidecar image', () => {
 
   it.each<[string, Case[]]>([
     ['a healthy Tessera crashes with it', [[crashing]]],
-    ['its sidecar never becomes Ready', [[pod(NEW, { companion: notReady, tessera: notReady })]]],
-    ['container keys crashes, which KeysAvailable reports too', [[keysExit('TypeError: x'), { keysLost: true }]]],
+    ['the sidecar never becomes Ready', [[pod(NEW, { companion: notReady, tessera: notReady })]]],
+    [
+      'the keys container crashes, even though KeysAvailable reports it',
+      [[keysExit('TypeError: x'), { keysLost: true }]],
+    ],
     ['it cannot be pulled', [[notPulled]]],
     [
-      'two healthy ones lose their database with it',
+      'two healthy Tesseras lose their database with it',
       [
         [crashing, { databaseLost: true }],
         [crashing, { databaseLost: true }],
       ],
     ],
-    ['two healthy ones fail with different explanations', [[unmounted], [crashing, { keysLost: true }]]],
-  ])('is stopped when %s', (_, cases) => expect(failed(cases)).toEqual([NEW]));
+    ['two healthy Tesseras fail for different reasons', [[unmounted], [crashing, { keysLost: true }]]],
+  ])('is marked as failed when %s', (_, cases) => expect(failed(cases)).toEqual([NEW]));
 
   it('counts as pullable once it runs on two Kubernetes nodes', () => {
     expect(failed([[notPulled], [pod(NEW)]], 1)).toEqual([NEW]);
@@ -118,12 +121,12 @@ describe('a new sidecar image', () => {
 const withBaseline = (baseline: Baseline | undefined) => ({ ...tesseraNode(), status: { baseline } });
 
 it.each<[string, Baseline, KubeObject, boolean]>([
-  ['a healthy Tessera while it starts', healthy, pod(NEW, { tessera: notReady }, 1), true],
-  ['a healthy Tessera that has just become unschedulable', healthy, unschedulable(1), true],
-  ['no Tessera that has been unschedulable for five minutes', healthy, unschedulable(6), false],
-  ['no Tessera that was down before and starts again', down, pod(NEW, { tessera: notReady }, 1), false],
-  ['no Tessera that was down before and is unschedulable', down, unschedulable(1), false],
-])('the others wait for %s', (_, baseline, one, waits) => {
+  ['wait for a healthy Tessera while it starts', healthy, pod(NEW, { tessera: notReady }, 1), true],
+  ['wait for a healthy Tessera that has just become unschedulable', healthy, unschedulable(1), true],
+  ['do not wait for a Tessera that has been unschedulable for five minutes', healthy, unschedulable(6), false],
+  ['do not wait for a Tessera that was already down and is starting', down, pod(NEW, { tessera: notReady }, 1), false],
+  ['do not wait for a Tessera that was already down and is unschedulable', down, unschedulable(1), false],
+])('other Tesseras %s', (_, baseline, one, waits) => {
   const [tessera, pods] = [withBaseline(baseline), [one]];
   const { restartingElsewhere, pendingElsewhere } = elsewhere([{ tessera, pods, cordoned: false }], [], NOW);
   expect((restartingElsewhere ?? pendingElsewhere) !== undefined).toBe(waits);
@@ -136,14 +139,14 @@ it.each<[string, Baseline | undefined, KubeObject[], Baseline | undefined]>([
   ['starts from a serving pod', undefined, [pod(OLD)], healthy],
   ['starts from a failing pod', undefined, [pod(OLD, crash)], down],
   ['starts from the serving pod beside a failing second one', undefined, [pod(OLD), crashing], healthy],
-  ['notes a failure with unchanged images', healthy, [pod(OLD, crash)], down],
-  ['notes a recovery', down, [pod(OLD)], healthy],
-  ['stays without a pod', healthy, [], healthy],
-  ['stays when new images fail', healthy, [crashing], healthy],
-  ['stays when they fail in a second pod', healthy, [pod(OLD), crashing], healthy],
-  ['stays while new images have only just served', healthy, [pod(NEW, {}, 1)], healthy],
+  ['records a failure with unchanged images', healthy, [pod(OLD, crash)], down],
+  ['records a recovery', down, [pod(OLD)], healthy],
+  ['is unchanged without a pod', healthy, [], healthy],
+  ['is unchanged when new images fail', healthy, [crashing], healthy],
+  ['is unchanged when new images fail in a second pod', healthy, [pod(OLD), crashing], healthy],
+  ['is unchanged while new images have only just started serving', healthy, [pod(NEW, {}, 1)], healthy],
   ['moves to images that have served for five minutes', healthy, [pod(NEW)], upgraded],
-  ['moves at once to images that ended a failure', down, [pod(NEW, {}, 1)], upgraded],
+  ['moves at once to images that fixed a failure', down, [pod(NEW, {}, 1)], upgraded],
 ])('the baseline %s', (_, before, pods, after) => {
   expect(nextBaseline({ tessera: withBaseline(before), pods, now: NOW })).toEqual(after);
 });

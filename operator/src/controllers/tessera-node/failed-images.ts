@@ -8,9 +8,9 @@ import type { TesseraObservation } from './observation.ts';
 export interface OtherManager {
   readonly name: string;
   readonly pods: readonly KubeObject[];
-  /** Condition DatabaseReachable is False. */
+  /** Whether DatabaseReachable is False. */
   readonly databaseLost: boolean;
-  /** Condition KeysAvailable is False. */
+  /** Whether KeysAvailable is False. */
   readonly keysLost?: boolean;
   readonly baseline?: Baseline | undefined;
 }
@@ -19,7 +19,7 @@ export interface OtherManager {
 interface Failure {
   readonly name: string;
   readonly image: string;
-  /** Its database, keys or volumes account for the failure. */
+  /** Whether a problem with the database, keys or volumes explains the failure. */
   readonly explained: boolean;
 }
 
@@ -27,13 +27,17 @@ interface Failure {
 const NOT_PULLED = /: \w*(Image|Pull)/;
 /** Reasons of a container that waits for a volume, a Secret or an earlier container. */
 const NOT_STARTED = /^(PodInitializing|ContainerCreating|CreateContainerConfigError)$/;
-/** How the termination message of container `keys` starts when it worked and was refused; see KeysError in the sidecar. */
+/**
+ * Prefixes of the `keys` container's termination message when it ran correctly but could not get a key. See `KeysError`
+ * in the sidecar.
+ */
 const KEYS_REFUSED = /^(DoorsAway|KeyRefused|KeyMissing|KeyInvalid|CredentialsMissing): /;
 
 /**
- * The images that no further Tessera is restarted into, each with the name of one that failed with it. One unexplained failure
- * is enough. Explained failures take two previously healthy Tesseras, because a bad release can look like a database or vault outage.
- * @param nodesRunning on how many Kubernetes nodes a Ready pod runs the image
+ * Returns the images whose rollout must stop, each with the name of a Tessera that failed with it. One unexplained
+ * failure is enough. Explained failures take two previously healthy Tesseras, because a bad release can look like a
+ * database or vault outage.
+ * @param nodesRunning returns the number of Kubernetes nodes on which a Ready pod runs the image
  */
 export function failedImages(
   managers: readonly OtherManager[],
@@ -89,7 +93,7 @@ function isExplained({ databaseLost, keysLost }: OtherManager, pod: KubeObject):
   return databaseLost || keysLost === true || neverStarted;
 }
 
-/** Why the pod must not be replaced, and what to do. Undefined unless its replacement would get a failed image. */
+/** Returns a message if the pod's replacement would get a failed image, otherwise undefined. */
 export function suspectImage(
   { statefulSet, failedImages: failed }: Pick<TesseraObservation, 'statefulSet' | 'failedImages'>,
   pod: KubeObject,

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 
 /**
- * The fields of Tessera's configuration file, release 24.4, as its documentation lists them; of the deprecated ones none. Tessera
- * only warns of a field that it does not know, so a misspelt protection would be no protection: what is generated has to pass here.
+ * Schema of Tessera 24.4's configuration file, from its documentation, without deprecated fields. Tessera only warns
+ * about unknown fields, so a misspelt security setting would be ignored. Generated configurations must pass this
+ * schema.
  */
 
 const trustMode = z.enum(['CA', 'TOFU', 'WHITELIST', 'CA_OR_TOFU', 'NONE']);
@@ -83,7 +84,7 @@ const azure = z.strictObject({
 });
 const aws = z.strictObject({ awsSecretsManagerPrivateKeyId: z.string(), awsSecretsManagerPublicKeyId: z.string() });
 
-/** The documentation's example for AWS calls the type keyVaultConfigType: that field Tessera does not know. */
+/** The documentation's AWS example uses `keyVaultConfigType`, which Tessera does not recognize. */
 const keyVault = (type: 'HASHICORP' | 'AZURE' | 'AWS', properties: z.ZodType) =>
   z.strictObject({ keyVaultType: z.literal(type), properties });
 
@@ -102,7 +103,7 @@ const keyVaultConfig = z.union([
   keyVault('AWS', z.strictObject({ endpoint: url })),
 ]);
 
-/** `config.json`, every documented field and no other. */
+/** Schema of `config.json` that allows only documented fields. */
 export const documentedFields = z.strictObject({
   mode: z.enum(['tessera', 'orion']).optional(),
   useWhiteList: z.boolean().optional(),
@@ -145,5 +146,4 @@ export const documentedFields = z.strictObject({
     .optional(),
 });
 
-/** What Tessera is started with. */
 export type TesseraConfiguration = z.infer<typeof documentedFields>;

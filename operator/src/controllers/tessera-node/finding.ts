@@ -1,12 +1,12 @@
 import type { Reason } from '../../domain/reasons/tessera-node.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** Something that stands in the way of a transaction manager; see the QuorumNode's of the same name. */
+/** A problem that blocks a TesseraNode. It mirrors the QuorumNode controller's `Finding`. */
 export interface Finding {
   readonly kind: 'waiting' | 'stalled';
   readonly reason: Reason;
   readonly message: string;
-  /** What must not be made while it holds: all children, the pod's template, or only the first pod. */
+  /** Scope that the finding blocks: all children, the pod template, or only the first pod. */
   readonly blocks: 'children' | 'template' | 'start';
 }
 

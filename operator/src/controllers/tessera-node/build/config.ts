@@ -20,7 +20,7 @@ import {
   tesseraConfig,
 } from './tessera-config.ts';
 
-/** Content of companion.json. */
+/** Returns the Tessera sidecar's configuration, companion.json. */
 export function companionConfig(frame: TesseraFrame, plan: TesseraPlan): CompanionConfigInput {
   const { database } = plan;
   return {
@@ -65,12 +65,12 @@ function nodeOf({ name, namespace, organization, consortium }: TesseraFrame) {
 
 type FileKey = Exclude<TesseraKeyPlan, { source: 'vault' }>;
 
-/** Keys that are read from files in memory; those in a vault Tessera reads itself. */
+/** Returns the keys that Tessera reads from in-memory files. It fetches vault keys itself. */
 export function fileKeys({ keys }: Pick<TesseraPlan, 'keys'>): FileKey[] {
   return keys.filter((key): key is FileKey => key.source !== 'vault');
 }
 
-/** Content of keys.json, for the container that puts keys and credentials into memory. */
+/** Returns keys.json, the configuration of the init container that writes keys and credentials to memory. */
 export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysConfigInput {
   const folder = (name: string) => `${keysPaths.secrets}/${name}`;
   const memory = tesseraPaths.keyFiles;
@@ -106,8 +106,9 @@ const COMPANION_FILE = 'companion.json';
 export const KEYS_FILE = 'keys.json';
 
 /**
- * Immutable Secret `<tessera>-config-<hash>` with all that the pod's containers read at their start. Each mounts only its own
- * files. Another configuration is another Secret, and so a restart. No key and no password is in it.
+ * Builds the immutable Secret `<tessera>-config-<hash>` with the files that the pod's containers read at startup. Each
+ * container mounts only its own files. A new configuration has a new name, and so restarts the pod. The Secret holds no
+ * Tessera key and no password.
  */
 export function configSecret(frame: TesseraFrame, plan: TesseraPlan): KubeObject {
   const client = plan.database.kind === 'postgres' ? plan.database.client : undefined;
@@ -138,7 +139,7 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): KubeObject
   );
 }
 
-/** Files of the configuration Secret that Tessera's container sees. */
+/** Returns the files of the configuration Secret that the Tessera container mounts. */
 export function tesseraFiles(configuration: KubeObject): string[] {
   return Object.keys(configuration.data as Record<string, string>)
     .filter((file) => file !== COMPANION_FILE && file !== KEYS_FILE)

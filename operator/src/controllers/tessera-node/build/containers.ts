@@ -14,15 +14,15 @@ import type { TesseraPodPlan } from './pod-plan.ts';
 import { MEMBERS_PASSWORD } from './tessera-config.ts';
 
 /**
- * A socket that a killed process left would keep the next one from starting. Whoever connects must be allowed to write to it, and the
- * companion is another user of the pod's group.
+ * Shell commands that prepare the socket. A socket left by a killed process would keep Tessera from starting. The umask
+ * gives write access to the sidecar, which runs as another user in the pod's group.
  */
 const SOCKET_READY = ['umask 007', `rm -f ${THIRD_PARTY_SOCKET}`];
 
-/** From the deletion of a pod until every machine has heard of it. */
+/** Time for a pod's deletion to reach every Kubernetes node. */
 const DRAIN_SECONDS = 5;
 
-/** The program's environment gets the content of a file; the pod's template does not. */
+/** Returns a shell command that exports a file's content, which keeps the value out of the pod template. */
 const fromFile = (variable: string, file: string) => `${variable}="$(cat ${file})" && export ${variable}`;
 
 function secretVariables(plan: TesseraPodPlan): string[] {
@@ -57,7 +57,7 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Rec
       { name: 'JAVA_OPTS', value: [...JVM_OPTIONS, ...logOptions(plan.vaults)].join(' ') },
       { name: 'TESSERA_SERVER_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
       { name: 'TESSERA_CLIENT_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
-      // the file with the secret, and not the secret: so Tessera reads it (EnvironmentVariables of its configuration)
+      // Tessera expects the path of a file here, not the secret itself (see its class EnvironmentVariables).
       ...(plan.password ? [{ name: 'TESSERA_CONFIG_SECRET', value: `${tesseraPaths.keyFiles}/master-secret` }] : []),
       ...variables.map(([name, value]) => ({ name, value })),
     ],
@@ -68,7 +68,7 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Rec
       { name: 'q2t', containerPort: ports.tesseraQ2T, protocol: 'TCP' },
     ],
     ...probes(),
-    // it serves on until no Service leads to it any more
+    // Keep serving until the pod is removed from all Service endpoints.
     lifecycle: { preStop: { sleep: { seconds: DRAIN_SECONDS } } },
     volumeMounts: [
       { name: 'config', mountPath: tesseraPaths.config, readOnly: true },
@@ -85,10 +85,13 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Rec
   };
 }
 
-/** A start that takes longer hangs, and is stopped. */
+/** Startup timeout, after which the kubelet kills the container. */
 export const START_SECONDS = 180;
 
-/** The kubelet has no client certificate, so the companion asks for it; ready needs keys and database, too. */
+/**
+ * Probes go through the Tessera sidecar, because the kubelet has no client certificate. Readiness also requires keys
+ * and the database.
+ */
 function probes(): Record<string, unknown> {
   const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
     httpGet: { path, port: ports.probes },
@@ -109,7 +112,7 @@ function vaultMounts(plan: TesseraPodPlan) {
   return names.map((name) => ({ name: `vault-${name}`, mountPath: `${VAULT_FOLDER}/${name}`, readOnly: true }));
 }
 
-/** Puts keys and credentials into memory, before Tessera starts. It alone sees the Secrets of keys. */
+/** Builds the init container that writes keys and credentials to memory. Only this container mounts the key Secrets. */
 export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
   return initSidecarContainer({
     name: 'keys',
@@ -136,7 +139,7 @@ export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record
 const DRIVER_FILE = 'postgresql.jar';
 const DRIVER_FOLDER = '/driver-volume';
 
-/** Copies the JDBC driver out of its image. */
+/** Builds the init container that copies the JDBC driver out of its image. */
 export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Record<string, unknown>[] {
   if (!driver) return [];
   return [

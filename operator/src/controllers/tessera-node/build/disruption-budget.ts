@@ -3,8 +3,9 @@ import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/t
 import { manifest } from '../../../domain/workload/manifest.ts';
 
 /**
- * GoQuorum exits when its Tessera is away for long, so the only pod is evicted in its turn alone. One of two replicas may go at any time.
- * @param open during its turn
+ * Builds the PodDisruptionBudget. GoQuorum exits during a long Tessera outage, so a single pod can be evicted only
+ * during its eviction turn. One of two replicas can always be evicted.
+ * @param open whether this Tessera has the eviction turn
  * @param stranded unschedulable pods, which count as unavailable and would use up the open budget
  */
 export function disruptionBudget(frame: TesseraFrame, replicas: number, open = false, stranded = 0): KubeObject {

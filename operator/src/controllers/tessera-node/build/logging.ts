@@ -2,8 +2,8 @@ import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 import { tesseraPaths } from './paths.ts';
 
 /**
- * Tessera has Azure's client log each answer of the vault, and one of them is the private key. The client does so at INFO: so there Tessera gets
- * settings for its log in which that client is heard from WARN on.
+ * Logback settings that raise the Azure client to WARN. Tessera configures that client to log every vault response at
+ * INFO, including the private key.
  */
 const LOG_SETTINGS = `<configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
@@ -21,12 +21,12 @@ const LOG_SETTINGS = `<configuration>
 const FILE = 'logback.xml';
 const logsKeys = (vaults: readonly VaultKey[]) => vaults.some(({ azure }) => azure !== undefined);
 
-/** Files of Tessera's configuration for its log; none where its own settings do. */
+/** Returns the logging configuration files. Empty if Tessera's defaults are safe. */
 export function logFiles(vaults: readonly VaultKey[]): Record<string, string> {
   return logsKeys(vaults) ? { [FILE]: LOG_SETTINGS } : {};
 }
 
-/** Options of the JVM that go with them. */
+/** Returns the JVM options that select the files from `logFiles`. */
 export function logOptions(vaults: readonly VaultKey[]): string[] {
   return logsKeys(vaults) ? [`-Dlogback.configurationFile=${tesseraPaths.config}/${FILE}`] : [];
 }

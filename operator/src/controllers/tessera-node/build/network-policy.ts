@@ -21,18 +21,18 @@ export interface TesseraAccess {
   readonly home: string;
   /** The consortium's members outside this cluster. */
   readonly remote: RemotePeers;
-  /** The manager is to be reached from outside the cluster. */
+  /** Whether Tessera is exposed outside the cluster. */
   readonly exposed: boolean;
   readonly database?: { readonly peers: readonly PolicyPeer[]; readonly port: number } | undefined;
-  /** Signers whose doors open keys. */
+  /** Signers whose gateways unseal this Tessera's keys. */
   readonly signers: readonly string[];
   readonly vaults: readonly PolicyRule[];
 }
 
 /**
- * NetworkPolicy `<tessera>`: other transaction managers of the consortium, the organization's own nodes, the operator, its database or its backups,
- * the doors that open its keys, its vault. DNS is allowed to every pod of the namespace by the policy of the Consortium; time comes
- * from the machine's clock, which the machine keeps, so a pod needs no way to NTP.
+ * Builds NetworkPolicy `<tessera>`. It allows the consortium's other Tesseras, the organization's nodes, the operator,
+ * the database or backup Jobs, the gateways that unseal keys, and the vault. The Consortium's namespace policy allows
+ * DNS. NTP is not needed, because pods use the host's clock.
  */
 export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): KubeObject {
   const { name, namespace, owner } = frame;
@@ -41,7 +41,7 @@ export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess)
   const atHome = (podLabels: Record<string, string>) =>
     access.home === namespace ? podsHere(podLabels) : podsIn(access.home, podLabels);
   const ownNodes = atHome({ [labels.component]: 'node', [labels.organization]: frame.organization });
-  // they read an embedded database by the companion
+  // Backup Jobs read an embedded database through the Tessera sidecar.
   const backups = podsHere({ [labels.component]: 'backup', [labels.organization]: frame.organization });
   const doors = access.signers.map((signer) => atHome({ [labels.signer]: signer }));
   return manifest(

@@ -1,25 +1,25 @@
-/** Where Tessera finds its files; the StatefulSet mounts them there. */
+/** Mount paths in the Tessera container. */
 export const tesseraPaths = {
   config: '/config',
   tls: '/tls',
   data: '/data',
-  /** Memory: keys in Tessera's file format, and what has a password. */
+  /** Memory volume with keys in Tessera's file format, and the files that contain a password. */
   keyFiles: '/run/tessera-keys',
-  /** Memory, shared with the companion. */
+  /** Memory volume shared with the Tessera sidecar. */
   thirdParty: '/run/third-party',
   driver: '/tessera/lib/postgresql-driver.jar',
 } as const;
 
-/** Of Tessera's third-party server, in both containers; 107 bytes at most. */
+/** Socket of Tessera's ThirdParty server, in both containers. A Unix socket path has at most 107 bytes. */
 export const THIRD_PARTY_SOCKET = `${tesseraPaths.thirdParty}/tessera.sock`;
 
-/** Tessera's Q2T server while the Tessera sidecar relays it. */
+/** Socket of Tessera's Q2T server while the Tessera sidecar relays it. */
 export const Q2T_SOCKET = `${tesseraPaths.thirdParty}/q2t.sock`;
 
-/** Of the container that puts keys into memory. */
+/** Mount paths in the `keys` init container. */
 export const keysPaths = {
   config: '/etc/quorum/tessera-keys',
-  /** Keys as their Secrets have them, one folder a key. */
+  /** Key Secrets, one directory per key. */
   secrets: '/etc/quorum/keys',
   tls: '/etc/quorum/tls',
   organizationCa: '/etc/quorum/organization-ca',

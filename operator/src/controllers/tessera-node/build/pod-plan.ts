@@ -8,31 +8,31 @@ export interface TesseraPodPlan {
   readonly images: { readonly tessera: string; readonly sidecar: string };
   readonly replicas: number;
   readonly configSecret: string;
-  /** Files of the configuration Secret for Tessera. */
+  /** Files of the configuration Secret that Tessera mounts. */
   readonly configFiles: readonly string[];
-  /** Keys that come out of Secrets, and the file of each. */
+  /** Keys stored in Secrets, each with its file name in the Secret. */
   readonly keys: readonly { readonly name: string; readonly secretName: string; readonly file: string }[];
   readonly vaults: readonly VaultKey[];
-  /** Postgres' JDBC driver; absent where the image has it. */
+  /** Postgres JDBC driver. Absent if the Tessera image includes it. */
   readonly driver?: { readonly image: string; readonly path: string } | undefined;
-  /** The Secret with the database's password, where it wants one; a new version of it is a restart. */
+  /** Secret with the database password, if one is used. A new version of the Secret restarts the pod. */
   readonly password?:
     | { readonly secretName: string; readonly key: string; readonly version?: string | undefined }
     | undefined;
-  /** Fingerprint of the certificate: Tessera reads it at its start only, so a new one is a restart. */
+  /** Fingerprint of the TLS certificate. Tessera reads it only at startup, so a new certificate restarts the pod. */
   readonly certificateFingerprint: string;
-  /** The members' authorities that it trusts, see EnsuredCertificate.trusts; read at its start, too. */
+  /** Identifies the trusted member CAs, which Tessera also reads only at startup. See `EnsuredCertificate.trusts`. */
   readonly trusts: string;
   readonly resources?: ResourceRequirements | undefined;
   readonly payloads: PayloadAccess;
   readonly relaysQ2T?: boolean | undefined;
-  /** Absent where the database is elsewhere: then nothing is kept. */
+  /** Volume of the embedded database. Absent with Postgres, where the pod has no state. */
   readonly storage?: { readonly size: string; readonly storageClassName?: string | undefined } | undefined;
   readonly deletionPolicy: 'Retain' | 'Delete';
-  /** Regions whose machines may run the pod; empty: any. */
+  /** Regions in which the pod may run. Empty allows any. */
   readonly regions: readonly string[];
-  /** Those that keep the payloads, on other machines. */
+  /** Database pods, which must run on other Kubernetes nodes. */
   readonly databasePods?: DatabasePods | undefined;
-  /** Names of other managers that lead to them within the cluster. */
+  /** Host aliases that resolve other Tesseras' external names to cluster IPs. */
   readonly aliases?: readonly HostAlias[] | undefined;
 }

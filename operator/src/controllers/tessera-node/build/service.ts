@@ -6,16 +6,18 @@ import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
 
 interface ExternalWay {
   readonly type: 'LoadBalancer' | 'NodePort' | 'Address';
-  /** The one that the API server allocated. */
+  /** Node port that the API server allocated. */
   readonly nodePort?: number | undefined;
-  /** Address ranges that a load balancer lets in, where it has such a wall; empty: any. */
+  /** Source ranges for load balancers that support filtering. Empty allows any. */
   readonly sources: readonly string[];
 }
 
 /**
- * Service `<tessera>-p2p-external`: the way in for transaction managers outside the cluster. Policy `Local` keeps their own address, by which the
- * NetworkPolicy lets in the ranges of remote members and nobody else. Its port is that of the manager's URL: others in this cluster use the same URL and come by the
- * cluster IP. For a given address it has that alone, and whoever gave the address leads it there or to the pod.
+ * Builds Service `<tessera>-p2p-external` for Tesseras outside the cluster.
+ *
+ * Traffic policy `Local` preserves the source address, so the NetworkPolicy can admit only remote members. The port
+ * matches Tessera's URL, because in-cluster peers use the same URL through the cluster IP. Type Address gets only a
+ * cluster IP, and the user routes the address to it or to the pod.
  */
 export function externalTesseraService(frame: TesseraFrame, { type, nodePort, sources }: ExternalWay): KubeObject {
   const { namespace, owner, external } = frame;
@@ -36,7 +38,10 @@ export function externalTesseraService(frame: TesseraFrame, { type, nodePort, so
   );
 }
 
-/** Service `<tessera>`: P2P for the other transaction managers, Q2T for the organization's own nodes, the companion's ops port for monitoring. */
+/**
+ * Builds Service `<tessera>`: P2P for other Tesseras, Q2T for the organization's nodes, and the sidecar's ops port for
+ * monitoring.
+ */
 export function tesseraService(frame: TesseraFrame): KubeObject {
   const { name, namespace, owner } = frame;
   return manifest(

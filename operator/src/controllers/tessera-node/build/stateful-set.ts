@@ -11,13 +11,16 @@ import type { TesseraPodPlan } from './pod-plan.ts';
 import { volumes } from './volumes.ts';
 
 const GRACE_SECONDS = 60;
-/** On the pod: version of the Secret with its database's password. */
+/** Pod annotation with the version of the database password's Secret. */
 export const PASSWORD_ANNOTATION = 'quorum-operator.io/database-password-version';
 
-/** On the StatefulSet: since when it has a second pod for the time of a restart, RFC 3339. */
+/** StatefulSet annotation with the RFC 3339 time at which a temporary second pod was added for a restart. */
 const SURGE_ANNOTATION = 'quorum-operator.io/surge-since';
 
-/** StatefulSet `<tessera>`: pods that are replaced by the operator only (`OnDelete`), a volume only where the database is in it. */
+/**
+ * Builds StatefulSet `<tessera>`. It uses `OnDelete`, so only the operator replaces pods. It has a volume only for an
+ * embedded database.
+ */
 export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): KubeObject {
   const { name, namespace, owner } = frame;
   const annotations = {
@@ -64,7 +67,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): K
   );
 }
 
-/** The StatefulSet of one pod with a second one, which serves while the first restarts. */
+/** Adds a temporary second pod to a single-replica StatefulSet, to serve while the first restarts. */
 export function withSurge(statefulSet: KubeObject, since: Date | undefined): KubeObject {
   if (!since) return statefulSet;
   const { metadata, spec } = statefulSet;
@@ -72,7 +75,7 @@ export function withSurge(statefulSet: KubeObject, since: Date | undefined): Kub
   return { ...statefulSet, metadata: { ...metadata, annotations }, spec: { ...spec, replicas: 2 } };
 }
 
-/** Since when it has a second pod for the time of a restart. */
+/** Returns when the temporary second pod was added, or undefined if there is none. */
 export function surgeSince(statefulSet: KubeObject | undefined): Date | undefined {
   const since = new Date(statefulSet?.metadata.annotations?.[SURGE_ANNOTATION] ?? '');
   return Number.isNaN(since.getTime()) ? undefined : since;

@@ -13,13 +13,13 @@ export type TesseraDatabase =
       readonly port: number;
       readonly name: string;
       readonly user: string;
-      /** PEM. */
+      /** CA bundle in PEM format. */
       readonly caBundle: string;
-      /** Absent: by a password, which is put in at the start. */
+      /** Client certificate. If absent, Tessera logs in with a password that is inserted at startup. */
       readonly client?:
         | {
             readonly certificate: string;
-            /** DER (PKCS#8) in base64: the only form that the JDBC driver reads. */
+            /** Base64 PKCS#8 DER, the only key format that the JDBC driver reads. */
             readonly keyDer: string;
           }
         | undefined;
@@ -35,14 +35,14 @@ export type TesseraKeyPlan = {
 );
 
 export interface TesseraPlan {
-  /** The other transaction managers of the consortium. */
+  /** The consortium's other Tesseras. */
   readonly peers: readonly { readonly name: string; readonly url: string }[];
-  /** The default sender first. */
+  /** The first key is the default sender. */
   readonly keys: readonly TesseraKeyPlan[];
   readonly database: TesseraDatabase;
-  /** Certificates of the members' authorities, PEM. */
+  /** CA certificates of the members, in PEM format. */
   readonly memberAuthorities: readonly string[];
-  /** PEM of the authority of the organization's GoQuorum nodes. */
+  /** CA certificate for the organization's GoQuorum nodes, in PEM format. */
   readonly nodesAuthority: string;
   /** Whether the genesis enables privacy enhancements. */
   readonly privacyEnhancements?: boolean | undefined;
@@ -50,29 +50,36 @@ export interface TesseraPlan {
   readonly forgottenKeys?: readonly string[] | undefined;
 }
 
-/** Whether the Tessera sidecar serves the Q2T port. Tessera answers 500 for the payloads of a forgotten key, and geth exits on that. */
+/**
+ * Whether the Tessera sidecar serves the Q2T port. Tessera returns 500 for the payloads of a forgotten key, which makes
+ * geth exit.
+ */
 export function relaysQ2T({ forgottenKeys = [] }: Pick<TesseraPlan, 'forgottenKeys'>): boolean {
   return forgottenKeys.length > 0;
 }
 
 /**
- * The members' authorities. Of PEM files Tessera would trust the last one of each subject alone, and members may have one subject, as an
- * authority and its successor may.
+ * Truststore with the members' CAs. With PEM files, Tessera would trust only the last CA of each subject, but two
+ * members, or a CA and its successor, may share a subject.
  */
 export const MEMBERS_FILE = 'members.jks';
-/** Shows Java that the file is whole, and hides nothing. By the environment, since in its configuration it would look like a credential. */
+/**
+ * Truststore password. It only lets Java check the file's integrity, and is not secret. It is passed in the
+ * environment, because in the configuration it would look like a credential.
+ */
 export const MEMBERS_PASSWORD = 'certificates';
 export const NODES_AUTHORITY_FILE = 'nodes-ca.crt';
 
-/** Whether a password has to be put into the configuration, encrypted, when the pod starts. */
+/** Whether an encrypted database password must be inserted into the configuration when the pod starts. */
 export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolean {
   return database.kind === 'embedded' || database.client === undefined;
 }
 
-/** Content of config.json; without the database's password, which is put in by the container `keys`. */
+/** Returns Tessera's config.json, without the database password, which the `keys` container inserts. */
 export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraConfiguration {
   return {
-    // It compares addresses with host names, which says nothing behind Services; policies and certificates decide.
+    // The allowlist compares addresses with host names, which fails behind Services. NetworkPolicies and certificates
+    // control access.
     useWhiteList: false,
     disablePeerDiscovery: true,
     features: {
@@ -128,7 +135,7 @@ function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
     {
       app: 'ThirdParty',
       communicationType: 'REST',
-      // With a port it would listen on every interface, whatever host is written here.
+      // Use a Unix socket: with a port, Tessera would listen on every interface regardless of the host.
       serverAddress: `unix:${THIRD_PARTY_SOCKET}`,
     },
   ];
@@ -140,7 +147,7 @@ function withQ2TSocket(server: ServerConfig): ServerConfig {
   return server.app === 'Q2T' ? { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${Q2T_SOCKET}` } : server;
 }
 
-/** Those that are in a vault, as they are declared. */
+/** Returns the vault settings of the keys that are in a vault. */
 export function plannedVaults({ keys: all }: Pick<TesseraPlan, 'keys'>): VaultKey[] {
   return all.flatMap((key) => (key.source === 'vault' ? [key.vault] : []));
 }
@@ -177,7 +184,7 @@ function jdbc(database: TesseraDatabase): TesseraConfiguration['jdbc'] {
     url: `jdbc:postgresql://${host}:${port}/${name}?sslmode=verify-full&sslrootcert=${config}/database-ca.crt${own}`,
     username: user,
     password: '',
-    // Tessera's own DDL, made by itself in a database that has no tables yet.
+    // Tessera runs its own DDL in a database that has no tables yet.
     autoCreateTables: true,
   };
 }

@@ -21,7 +21,10 @@ function secret(name: string, secretName: string, files?: Readonly<Record<string
 const asTheyAre = (files: readonly string[]) => Object.fromEntries(files.map((file) => [file, file]));
 const configMap = (name: string): Volume => ({ name, configMap: { name, defaultMode: 0o444 } });
 
-/** Volumes of the pod: of Secrets only the items that a container reads, keys and credentials in the clear in memory alone. */
+/**
+ * Builds the pod's volumes. Secret volumes project only the items that a container reads. Decrypted keys and
+ * credentials are kept only in memory.
+ */
 export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
   const keys: Record<string, string> = plan.password
     ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
