@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 import { PROJECTS } from './tools/src/test-run/projects.ts';
 import LongestFirstSequencer from './tools/src/test-run/sequencer.ts';
 
-/** vitest polls for one second by default, which is too short on a busy machine. */
+/** vitest polls for one second by default, which is too short on a busy host. */
 const expect = { poll: { timeout: 20_000 } };
 
 /** Node.js processes that tests start reuse type-stripped and compiled modules. Node.js keys the cache by content. */
@@ -10,10 +10,12 @@ const env = { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/co
 
 const REGEXP_GUARD = 'tools/src/test-run/regexp-guard.ts';
 
-/** Files in one worker share their imports, which is most of a small file's time. The timeouts allow for a busy machine. */
+/**
+ * Files in one worker share their imports, which take most of a small file's time. The timeouts allow for a busy host.
+ */
 const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect, env };
 
-/** Projects by what a test needs; see docs/testing.md. */
+/** One project per kind of test environment; see docs/testing.md. */
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirstSequencer },

@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** A program that builds an ordinary Dockerfile. */
+/** A container engine that can build a Dockerfile. */
 export interface Engine {
   name: 'docker' | 'podman';
   /** Builds one target, or the last stage, and tags it. */
   build(options: BuildOptions): Promise<void>;
-  /** Architecture that the engine builds for by default, such as `amd64`. A remote engine's may differ from this host's. */
+  /** Returns the engine's default architecture, such as `amd64`. A remote engine's may differ from this host's. */
   architecture(): Promise<string>;
   exists(image: string): Promise<boolean>;
   /** Writes a docker-archive that `ctr images import` and `kind load image-archive` read. */
   save(image: string, file: string): Promise<void>;
   remove(image: string): Promise<void>;
-  /** Tags of images of one repository. */
+  /** Lists the tags of one repository. */
   tags(repository: string): Promise<string[]>;
   /** Imports the tarball of a root file system. */
   importRootfs(tarball: string, image: string): Promise<void>;
@@ -24,7 +24,7 @@ export interface BuildOptions {
   target?: string;
   image: string;
   args: Record<string, string>;
-  /** Such as `linux/arm64`. Default: the engine's own. */
+  /** For example `linux/arm64`. Defaults to the engine's platform. */
   platform?: string;
   /** Files for the Dockerfile's secret mounts, by id. */
   secrets?: Record<string, string>;
@@ -34,7 +34,7 @@ export interface RunOptions {
   env?: Record<string, string>;
 }
 
-/** A command that failed, with the last lines that it wrote. */
+/** A failed command, with the last lines of its output. */
 export class CommandError extends Error {
   readonly exitCode: number | undefined;
   constructor(command: string, exitCode: number | undefined, tail: string) {
@@ -44,7 +44,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs a command to its end. @returns what it wrote to stdout. @throws CommandError with the last lines of stderr. */
+/** Runs a command and returns its stdout. @throws CommandError with the last lines of its output */
 export function run(command: string, args: string[], options: RunOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -69,7 +69,7 @@ export function run(command: string, args: string[], options: RunOptions = {}): 
   });
 }
 
-/** @returns whether the command ran and ended with exit code 0. */
+/** Whether the command exits with code 0. */
 export async function succeeds(command: string, args: string[]): Promise<boolean> {
   return run(command, args).then(
     () => true,
@@ -78,17 +78,16 @@ export async function succeeds(command: string, args: string[]): Promise<boolean
 }
 
 /**
- * Docker where its engine answers, else podman as root. `rootless` also accepts podman without root, which cannot make
- * the local base images.
- * `QUORUM_OPERATOR_IMAGE_ENGINE=docker|podman` chooses.
- * @throws when there is neither, saying what to install.
+ * Returns Docker if its daemon responds, else podman as root. `rootless` also accepts podman without root, which cannot
+ * build the local base images. `QUORUM_OPERATOR_IMAGE_ENGINE=docker|podman` overrides the choice.
+ * @throws if neither is available, with what to install
  */
 export async function findEngine({ rootless = false } = {}): Promise<Engine> {
   const wanted = process.env.QUORUM_OPERATOR_IMAGE_ENGINE;
   if (wanted !== 'podman' && (await succeeds('docker', ['info']))) return createEngine('docker');
   if (wanted === 'docker') throw new Error('images: the Docker engine is not responding (`docker info` fails)');
   if (process.getuid?.() === 0 && (await succeeds('podman', ['--version']))) {
-    // Needs neither a runtime nor namespaces of its own, so that it also works inside a container.
+    // chroot isolation needs no runtime or namespaces, so it also works inside a container.
     return createEngine('podman', ['--isolation', 'chroot', '--network', 'host', '--layers']);
   }
   if (rootless && (await succeeds('podman', ['info']))) return createEngine('podman', ['--layers']);

@@ -12,18 +12,18 @@ const folder = mkdtempSync(path.join(os.tmpdir(), 'images-'));
 const file = (name: string) => path.join(folder, name);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('machine code of the host', () => {
-  it('fits when it is for this processor and an old enough C library', async () => {
+describe('native binaries', () => {
+  it("are accepted if they match the architecture and the images' glibc", async () => {
     expect(await unfitNative(process.execPath)).toBeUndefined();
   });
 
-  it('is refused when it needs a newer C library than the images have', async () => {
+  it('are refused if they need a newer glibc than the images have', async () => {
     const elf = readFileSync(process.execPath).subarray(0, 64);
     writeFileSync(file('newer.node'), Buffer.concat([elf, Buffer.from('\0GLIBC_2.39\0GLIBC_2.2.5\0')]));
     expect(await unfitNative(file('newer.node'))).toContain('it needs GLIBC_2.39, but the images have 2.36');
   });
 
-  it('is refused when it is no Linux program or cannot be read', async () => {
+  it('are refused if they are unreadable or not Linux executables', async () => {
     writeFileSync(file('text.node'), 'x'.repeat(100));
     expect(await unfitNative(file('text.node'))).toContain('not a Linux executable');
     expect(await unfitNative(file('none'))).toBe('it cannot be read');
@@ -31,14 +31,14 @@ describe('machine code of the host', () => {
 });
 
 describe('buildImages', () => {
-  it('says which targets there are', async () => {
+  it('lists the valid targets for an unknown one', async () => {
     const targets = ['fixture-geth' as ImageTarget];
     await expect(buildImages({ targets })).rejects.toThrow(
       'unknown target fixture-geth. Valid targets: operator, signer-sidecar',
     );
   });
 
-  it('asks for the binary that fixture-goquorum is made around', async () => {
+  it('requires goquorumBinary for fixture-goquorum', async () => {
     await expect(buildImages({ targets: ['fixture-goquorum'] })).rejects.toThrow('needs goquorumBinary');
   });
 });
@@ -49,7 +49,7 @@ describe('bundles', () => {
       encoding: 'utf8',
     });
 
-  it('run where there is nothing beside them', () => {
+  it('run without any other files', () => {
     expect(bundle('fixture-client', 'fixture-tessera').status).toBe(0);
     copyFileSync(file('fixture-client/main.mjs'), file('alone.mjs'));
     const { stdout, status } = spawnSync(process.execPath, [file('alone.mjs')], {
@@ -61,12 +61,12 @@ describe('bundles', () => {
     expect(status).toBe(1);
   });
 
-  it('carry the binary that the stand-in for GoQuorum runs', () => {
+  it('include the anvil binary for the GoQuorum stand-in', () => {
     expect(JSON.parse(bundle('fixture-quorum').stdout)).toMatchObject({ native: ['fixture-quorum/bin/anvil'] });
     expect(execFileSync(file('fixture-quorum/bin/anvil'), ['--version'], { encoding: 'utf8' })).toContain('anvil');
   });
 
-  it('name the program that is not known', () => {
+  it('fail for an unknown program and name it', () => {
     expect(bundle('nonsense')).toMatchObject({
       status: 1,
       stderr: expect.stringContaining('unknown program nonsense'),

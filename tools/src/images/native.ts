@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 
-/** C library of the images' Debian release (bookworm). */
+/** glibc version of the images' Debian release (bookworm). */
 const GLIBC: readonly [number, number] = [2, 36];
 /** e_machine of an ELF header. */
 const MACHINES: Record<string, number> = { amd64: 62, arm64: 183 };
 
-/** This host's architecture as images name it. */
+/** This host's architecture in OCI terms. */
 export const HOST_ARCHITECTURE: string = process.arch === 'x64' ? 'amd64' : process.arch;
 
-/** Says why a machine-code file would not run in images of this architecture; undefined if it would. */
+/** Returns the reason why a native binary would not run in images of this architecture, or undefined. */
 export async function unfitNative(file: string, architecture = HOST_ARCHITECTURE): Promise<string | undefined> {
   const code = await readFile(file).catch(() => undefined);
   if (!code) return 'it cannot be read';

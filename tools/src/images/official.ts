@@ -1,4 +1,4 @@
-/** The official GoQuorum, Tessera and Postgres images: pulling them, and getting them out of the container engine. */
+/** Pulls the official GoQuorum, Tessera and Postgres images, and exports them from the container engine. */
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,14 +8,14 @@ import { type RunResult, run } from '@quorum-operator/common/test/programs/proce
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { type Engine, findEngine } from './engine.ts';
 
-/** The chart's defaults, as Docker names them. */
+/** The chart's default images, in Docker's short form. */
 export const OFFICIAL = {
   quorum: 'quorumengineering/quorum:24.4.1',
   tessera: 'quorumengineering/tessera:24.4.2',
   postgres: 'postgres:15-bookworm',
 } as const;
 
-/** The commands of a container engine. `run` resolves also when a command fails. */
+/** Runs commands of a container engine. `run` resolves even if the command fails. */
 export interface EngineCommands {
   /** Such as `arm64`. */
   readonly architecture: string;
@@ -53,7 +53,7 @@ function errorOf({ stderr, code }: RunResult): string {
   return stderr.trim().split('\n').at(-1)?.slice(0, 400) || `exit code ${code}`;
 }
 
-/** How Docker and podman report that a registry has the image only for other platforms. */
+/** Matches Docker's and podman's errors for an image that exists only for other platforms. */
 const OTHER_PLATFORM = /platform|architecture|no matching manifest/;
 
 /** Pulls an image, or else uses the engine's local copy. An image that exists only for amd64 needs emulation elsewhere. */
@@ -77,7 +77,7 @@ export async function obtainImage(image: string, engine: EngineCommands, log: Lo
   return { kind: 'unavailable', cause };
 }
 
-/** Where `extract` keeps a file or folder of an image. */
+/** Returns the cache path to which `extract` copies a file or folder of an image. */
 export function extractedPath(image: string, path: string): string {
   return join(cacheDirectory(), 'bin', image.replaceAll(/[/:]/g, '-'), path);
 }

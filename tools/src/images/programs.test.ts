@@ -16,7 +16,7 @@ test.each([
   },
 );
 
-test('the build context gets what the stage from-source copies', () => {
+test("SOURCES matches the files that the Dockerfile's from-source stage copies", () => {
   const [stage = ''] = /AS from-source$.*?^FROM/ms.exec(readFileSync(join(repository, 'Dockerfile'), 'utf8')) ?? [];
   const copied = [...stage.matchAll(/^COPY (.+) \S+$/gm)].flatMap(([, sources = '']) => sources.split(' '));
   expect([...SOURCES].sort()).toEqual(copied.sort());

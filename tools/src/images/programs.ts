@@ -6,7 +6,7 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { run } from './engine.ts';
 import { HOST_ARCHITECTURE, unfitNative } from './native.ts';
 
-/** What the Dockerfile's stage `from-source` copies. */
+/** Paths that the Dockerfile's `from-source` stage copies. */
 export const SOURCES: readonly string[] = [
   'package.json',
   'package-lock.json',
@@ -17,11 +17,11 @@ export const SOURCES: readonly string[] = [
   'e2e/fixtures',
 ];
 
-/** How the programs get into the images. */
+/** The way that programs get into the images: prebundled, or built from source. */
 export interface Programs {
   /** The Dockerfile's PROGRAMS. */
   readonly stage: 'from-source' | 'from-context';
-  /** Paths in the build context that a program is made of. */
+  /** Returns a program's input paths in the build context. */
   inputs(program: string): readonly string[];
   readonly secrets: Record<string, string>;
 }
@@ -37,7 +37,7 @@ function thisHost(): Host {
   return { platform: process.platform, architecture: HOST_ARCHITECTURE, glibc: 'glibcVersionRuntime' in header };
 }
 
-/** Why native modules of the host cannot go into images of this architecture; undefined if they may. */
+/** Returns the reason why the host's native modules cannot go into images of this architecture, or undefined. */
 export function whyFromSource(architecture: string, host: Host = thisHost()): string | undefined {
   if (process.env.QUORUM_OPERATOR_FROM_SOURCE === '1') return 'QUORUM_OPERATOR_FROM_SOURCE is set';
   if (host.platform !== 'linux') return `the host runs ${host.platform}`;
@@ -46,8 +46,8 @@ export function whyFromSource(architecture: string, host: Host = thisHost()): st
 }
 
 /**
- * Puts the programs into a build context: bundled on the host, which is much faster, or as sources if there is a
- * `reason` or a native module turns out not to fit.
+ * Adds the programs to a build context. They are bundled on the host, which is much faster, unless there is a `reason`
+ * or a native module is incompatible. Then their sources are added.
  */
 export async function addPrograms(
   context: string,
@@ -69,7 +69,7 @@ export async function addPrograms(
   return { stage: 'from-source', inputs: () => SOURCES, secrets: npmSecrets() };
 }
 
-/** @returns why the result does not fit the images, if it does not */
+/** Bundles the programs. @returns the reason why a native file cannot run in the images, or undefined */
 async function bundle(dist: string, names: readonly string[]): Promise<string | undefined> {
   const script = path.join(repository, 'scripts/bundle.mjs');
   const output = await run(process.execPath, [script, '--out', dist, ...names]).catch((error: Error) => {
@@ -83,7 +83,7 @@ async function bundle(dist: string, names: readonly string[]): Promise<string | 
   return undefined;
 }
 
-/** The user's npm settings and extra CA, so that `npm ci` reaches the same registry inside the build. */
+/** Returns the user's npm settings and extra CA, so that `npm ci` reaches the same registry inside the build. */
 function npmSecrets(): Record<string, string> {
   const { npm_config_userconfig: npmrc = path.join(homedir(), '.npmrc'), NODE_EXTRA_CA_CERTS: ca = '' } = process.env;
   return Object.fromEntries(Object.entries({ npmrc, ca }).filter(([, file]) => existsSync(file)));

@@ -2,10 +2,9 @@ import { type BuiltImage, REPOSITORY } from './build.ts';
 import { findEngine, run } from './engine.ts';
 
 /**
- * Pushes images to a registry that a cluster pulls from, under `<registry>/<target>:<hash of its content>`. Log in with the
- * engine's own `login` before.
- * @param env more variables for the push, such as REGISTRY_AUTH_FILE
- * @returns the same images by their names in the registry
+ * Pushes images as `<registry>/<target>:<content hash>`. The engine must already be logged in.
+ * @param env extra environment for the push, such as REGISTRY_AUTH_FILE
+ * @returns the images with their names in the registry
  */
 export async function pushImages(
   built: readonly BuiltImage[],

@@ -1,8 +1,8 @@
-/** One file imports another; both are paths from the root of the repository. */
+/** An import between two files, as paths from the repository root. */
 export type Import = readonly [from: string, to: string];
 
 /**
- * Cycles among the entries of any one folder, where a subfolder stands for everything in it. dependency-cruiser's own
+ * Finds import cycles among the entries of any folder, treating each subfolder as one node. dependency-cruiser's own
  * folder rule misses a cycle that enters a folder through one subfolder and leaves through another.
  * @returns for each cycle, one import per step
  */

@@ -6,7 +6,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { forbidden, PACKAGES } from './rules.ts';
 import { importViolations } from './violations.ts';
 
-/** The rules broken by a repository of these imports, each written `file > file` or `file > package specifier`. */
+/**
+ * Returns the rules that a test repository with these imports violates. Each is `file > file` or `file > package
+ * specifier`.
+ */
 async function brokenBy(imports: string[]) {
   const root = mkdtempSync(join(tmpdir(), 'layers-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -56,7 +59,7 @@ test.each([
   expect(await brokenBy(imports)).toEqual(rules);
 });
 
-/** A pattern for each alternative of each group: `(a|b)/c` gives `a/c` and `b/c`. */
+/** Expands a regular expression's groups: `(a|b)/c` gives `a/c` and `b/c`. */
 function alternatives(pattern: string): string[] {
   const group = /\(([^()]*)\)/.exec(pattern);
   if (!group) return pattern.split('|');
@@ -72,7 +75,7 @@ test('every path that a rule names matches a file of the repository', () => {
     .flatMap((rule) => ('to' in rule ? [rule.from, rule.to] : []))
     .filter((side) => !('couldNotResolve' in side))
     .flatMap(({ path = [], pathNot = [] }) => [path, pathNot].flat())
-    // Back references and the modules of Node.js are no files.
+    // Back references and Node.js built-ins are not files.
     .filter((path) => !/\$1|child_process/.test(path))
     .flatMap(alternatives);
   expect(paths).not.toEqual([]);

@@ -13,7 +13,7 @@ import { ruleFile, runbookOf } from './rules.ts';
 
 const promtool = spawnSync('promtool', ['--version']).status === 0;
 
-test('what is generated is what is there; node tools/src/monitoring/generate.ts writes it', () => {
+test('generated files are up to date (node tools/src/monitoring/generate.ts)', () => {
   const files = [...generatedFiles()];
   expect(files).not.toEqual([]);
   for (const [path, content] of files) {
@@ -24,7 +24,7 @@ test('what is generated is what is there; node tools/src/monitoring/generate.ts 
   expect(pages.sort()).toEqual(alerts.map(({ name }) => `${name}.md`).sort());
 });
 
-test('every alert has a case, a severity, words that name who it is about, and a page whose links lead somewhere', () => {
+test('every alert has a test case, a summary that names its subject, and a runbook with valid links', () => {
   expect(Object.keys(cases).sort()).toEqual(alerts.map(({ name }) => name).sort());
   let links = 0;
   for (const { name, summary } of alerts) {
@@ -38,7 +38,7 @@ test('every alert has a case, a severity, words that name who it is about, and a
   expect(links).toBeGreaterThan(0);
 });
 
-/** One test file of promtool: the case fires with exactly these words, and is quiet under the other series. */
+/** Builds the promtool tests of one alert: it fires with exactly this summary, and stays quiet for the other series. */
 function unitTests(name: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
   const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));
@@ -53,26 +53,23 @@ function unitTests(name: string, { fires, firesToo, quiet, at, labels, summary }
   ];
 }
 
-test.skipIf(!promtool)(
-  'promtool: each alert fires when it should, says what it should, and is quiet when it should be',
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
-    try {
-      writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
-      const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
-      expect(check.status, check.stdout + check.stderr).toBe(0);
-      const tests = Object.entries(cases).flatMap(([name, one]) => unitTests(name, one));
-      writeFileSync(
-        join(folder, 'tests.yaml'),
-        stringify(
-          { rule_files: ['alerts.yaml'], evaluation_interval: '15s', tests },
-          { lineWidth: 0, aliasDuplicateObjects: false },
-        ),
-      );
-      const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
-      expect(run.status, run.stdout + run.stderr).toBe(0);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
-  },
-);
+test.skipIf(!promtool)('promtool: each alert fires with the expected summary, and stays quiet otherwise', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
+  try {
+    writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
+    const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
+    expect(check.status, check.stdout + check.stderr).toBe(0);
+    const tests = Object.entries(cases).flatMap(([name, one]) => unitTests(name, one));
+    writeFileSync(
+      join(folder, 'tests.yaml'),
+      stringify(
+        { rule_files: ['alerts.yaml'], evaluation_interval: '15s', tests },
+        { lineWidth: 0, aliasDuplicateObjects: false },
+      ),
+    );
+    const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
+    expect(run.status, run.stdout + run.stderr).toBe(0);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});

@@ -1,4 +1,4 @@
-/** The one source of all alerts: rule files, their runbook pages and docs/alerts.md are generated from it. */
+/** The single source of all alerts. The rule file, their runbooks and docs/alerts.md are generated from it. */
 import type { Alert } from './alerts/alert.ts';
 import { chainAlerts } from './alerts/chain.ts';
 import { operatorAlerts } from './alerts/operator.ts';
@@ -8,7 +8,7 @@ const where = 'consortium {{ $labels.consortium }}';
 
 export const alerts: readonly Alert[] = [...chainAlerts, ...signerAlerts, ...operatorAlerts];
 
-/** Texts have the consortium's label in place of `%WHERE%`. */
+/** Replaces `%WHERE%` with the consortium's label. */
 export function expanded(text: string): string {
   return text.replaceAll('%WHERE%', where);
 }

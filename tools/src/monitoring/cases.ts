@@ -1,4 +1,4 @@
-/** For each alert: series under which it fires, with the words it then says, and series under which it must be quiet. */
+/** Test cases for all alerts, by alert name. */
 import type { Case } from './cases/case.ts';
 import { chainCases } from './cases/chain.ts';
 import { operatorCases } from './cases/operator.ts';

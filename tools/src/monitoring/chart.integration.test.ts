@@ -13,7 +13,7 @@ const kinds = ['PodMonitor', 'ServiceMonitor', 'PrometheusRule'];
 const of = (manifests: Manifest[], kind: string) => manifests.filter((manifest) => manifest.kind === kind);
 
 describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', () => {
-  test('monitors and rules only where Prometheus’ operator is, and only when a namespace is named', async () => {
+  test('renders monitors and rules only with the Prometheus Operator CRDs and monitoring.namespace', async () => {
     for (const args of [[], known, monitored]) {
       const manifests = await render({ args });
       expect(
@@ -30,7 +30,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     expect(of(manifests, 'ServiceMonitor')).toHaveLength(1);
   });
 
-  test('monitors scrape the ops port by mutual TLS with the certificate that the operator keeps, under names that labels of alerts have', async () => {
+  test('monitors scrape the ops port over mutual TLS and set the labels that alerts use', async () => {
     const manifests = await render({ args: [...known, ...monitored] });
     for (const { spec } of of(manifests, 'PodMonitor')) {
       const [endpoint] = spec.podMetricsEndpoints;
@@ -50,7 +50,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     }
   });
 
-  test('the rules are the rule file, with the place where runbooks are read', async () => {
+  test('the PrometheusRule matches the rule file, with runbookUrl prepended to its links', async () => {
     const args = [
       ...known,
       ...monitored,
@@ -72,7 +72,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     );
   });
 
-  test('the operator is told, and is reached from that namespace alone', async () => {
+  test('passes monitoring.namespace to the operator, and allows scrapes only from that namespace', async () => {
     const manifests = await render({ args: monitored });
     const deployment = manifests.find(
       ({ kind, metadata }) => kind === 'Deployment' && metadata.name === 'quorum-operator',
@@ -93,7 +93,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     ]);
   });
 
-  test('dashboards are ConfigMaps with the label that Grafana looks for', async () => {
+  test("renders dashboards as ConfigMaps with Grafana's discovery label", async () => {
     expect(of(await render(), 'ConfigMap')).toEqual([]);
     const maps = of(await render({ args: ['--set', 'monitoring.dashboards.enabled=true'] }), 'ConfigMap');
     expect(maps).toHaveLength(6);
@@ -103,7 +103,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     }
   });
 
-  test('values of an older release, which have none of this, render', async () => {
+  test("renders an older release's values, which lack monitoring and logging", async () => {
     const manifests = await render({ args: [...known, '--set-json', 'monitoring=null', '--set-json', 'logging=null'] });
     expect(manifests.length).toBeGreaterThan(5);
   });

@@ -28,7 +28,10 @@ const configOf = (manifests: Manifest[]) => {
   return { name, config: parse(text) };
 };
 
-/** Options of the components, by their manuals: neither collector is a package of the distribution, so this stands in for their own check. */
+/**
+ * Vector's documented sink options. Debian packages neither Vector nor Fluent Bit, so this replaces their own
+ * validation.
+ */
 const vector: Record<string, readonly string[]> = {
   loki: ['inputs', 'type', 'endpoint', 'encoding', 'out_of_order_action', 'labels', 'buffer'],
   elasticsearch: ['inputs', 'type', 'endpoints', 'mode', 'data_stream', 'buffer'],
@@ -48,7 +51,7 @@ const vector: Record<string, readonly string[]> = {
 };
 
 describe.skipIf(findHelm() === undefined)('collector configuration in the chart, with helm', () => {
-  test('is off by default, and says what it lacks', async () => {
+  test('is off by default, and names a missing required value', async () => {
     expect((await render()).filter(({ metadata }) => metadata.name === 'quorum-collector')).toEqual([]);
     for (const [sink, what] of [
       ['loki', 'endpoint'],
@@ -60,7 +63,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
     }
   });
 
-  test.each(sinks)('Vector to %s: known options, buffered on disk, acknowledged, lines as they were', async (sink) => {
+  test.each(sinks)('Vector to %s uses known options, a disk buffer and acknowledgements', async (sink) => {
     const { name, config } = configOf(await render({ args: collector('Vector', sink, endpoints[sink]) }));
     expect(name).toBe('vector.yaml');
     expect(Object.keys(config).sort()).toEqual(['acknowledgements', 'data_dir', 'sinks', 'sources', 'transforms']);
@@ -80,7 +83,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
       expect(out.path).toBe('/var/lib/quorum-logs/{{ organization }}/{{ member }}/{{ container }}/%Y-%m-%d.log');
   });
 
-  test.each(sinks)('Fluent Bit to %s: buffered on disk, tried again without end', async (sink) => {
+  test.each(sinks)('Fluent Bit to %s buffers on disk and retries forever', async (sink) => {
     const { name, config } = configOf(await render({ args: collector('FluentBit', sink, endpoints[sink]) }));
     expect(name).toBe('fluent-bit.yaml');
     const [input] = config.pipeline.inputs;
@@ -91,7 +94,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
     expect(config.pipeline.filters.map(({ name: filter }: Manifest) => filter)).toEqual(['kubernetes', 'lua']);
   });
 
-  test('a store that is compatible with S3 is one by its URL; without one it is AWS', async () => {
+  test('sets an S3 endpoint only if one is given, and otherwise uses AWS', async () => {
     const endpoint = 'https://s3.example';
     for (const [kind, find] of [
       ['Vector', (config: Manifest) => config.sinks.out],
@@ -107,8 +110,8 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
     }
   });
 
-  // What it says is tried by a real one: otelcol.integration.test.ts.
-  test.each(sinks)('OpenTelemetry to %s: buffered on disk, tried again without end', async (sink) => {
+  // otelcol.integration.test.ts runs this configuration in a real collector.
+  test.each(sinks)('OpenTelemetry to %s buffers on disk and retries forever', async (sink) => {
     const { name, config } = configOf(await render({ args: collector('OpenTelemetry', sink, endpoints[sink]) }));
     expect(name).toBe('otelcol.yaml');
     expect(config.receivers.file_log).toMatchObject({
@@ -121,7 +124,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
     else expect(options.sending_queue).toMatchObject({ storage: 'file_storage', queue_size: 1073741824 });
   });
 
-  test('the export is a CronJob under restricted, with the key from a Secret, and asks for what it lacks', async () => {
+  test('the log export is a restricted CronJob with its key from a Secret, and names missing values', async () => {
     const claims = ['logsClaim=logs', 'backupClaim=backup', 'keySecret=seal'].flatMap((value) => [
       '--set',
       `logging.export.${value}`,
@@ -155,7 +158,7 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
 });
 
 test.skipIf(findLua() === undefined)(
-  'Fluent Bit’s script, run by a real Lua: whose line, which program and level, and the line as it was',
+  "Fluent Bit's Lua script extracts owner, program, level and time, and keeps the line unchanged",
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'collector-'));
     const run = (line: string, labels: Record<string, string>, container: string): string[] => {

@@ -1,4 +1,4 @@
-/** Grafana dashboards, as few and plain as answer a question each; generated into the chart, provisioned by a label on their ConfigMap. */
+/** Grafana dashboards. They are generated into the chart, and provisioned through a label on their ConfigMaps. */
 
 import type { Panel } from './boards/board.ts';
 import { checklist } from './boards/checklist.ts';
@@ -27,7 +27,7 @@ function variable(name: string, query: string): object {
   };
 }
 
-/** Two panels a row. */
+/** Builds a panel. Each row has two. */
 function panel({ title, kind = 'timeseries', unit = 'short', queries }: Panel, index: number): object {
   return {
     id: index + 1,
@@ -46,7 +46,7 @@ function panel({ title, kind = 'timeseries', unit = 'short', queries }: Panel, i
   };
 }
 
-/** In Grafana's JSON model; names of dashboards never change, so that links to them hold. */
+/** The dashboards in Grafana's JSON model. Their UIDs never change, so that links keep working. */
 export const dashboards = boards.map(({ uid, title, panels }) => ({
   uid,
   title,

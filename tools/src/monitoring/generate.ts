@@ -1,4 +1,7 @@
-/** `node tools/src/monitoring/generate.ts`: writes rule file, runbook pages, docs/alerts.md and dashboards; a test compares them with what is there. */
+/**
+ * `node tools/src/monitoring/generate.ts` writes the rule file, runbooks, docs/alerts.md and dashboards. A test checks
+ * that they are up to date.
+ */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,7 +11,7 @@ import { alerts } from './alerts.ts';
 import { dashboards } from './dashboards.ts';
 import { alertsPage, ruleFile, runbookOf, runbookPage } from './rules.ts';
 
-/** Path in the repository to content. */
+/** Returns the content of every generated file by its path in the repository. */
 export function generatedFiles(): Map<string, string> {
   const files = new Map([
     ['charts/quorum-operator/files/alerts.yaml', ruleFile()],

@@ -1,8 +1,8 @@
 const MILLISECONDS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
 
 /**
- * Rules whose times are shorter by a factor: ranges, `for`, and the age of a block that counts as a halt. For a network that
- * runs faster by as much; thresholds of rates hold all the more then, and zero stays zero.
+ * Divides the durations in alert rules by `factor`, for a network that runs that much faster: ranges, `for`, and the
+ * block age that counts as a halt. Rate thresholds are unchanged, since they are only reached sooner.
  * @param rules text of a rule file
  */
 export function hastened(rules: string, factor: number): string {

@@ -1,6 +1,6 @@
-/** Metrics that are not ours, with their labels: what alerts and dashboards may use beside the registries of our programs. */
+/** Third-party metrics and their labels, which alerts and dashboards may use besides this project's own. */
 
-/** geth's own, GoQuorum 24.4.1, as measured on a running network; it puts no labels to them, and makes some at their first use only. */
+/** geth's metrics, as observed on GoQuorum 24.4.1. They have no labels. */
 export const gethMetrics = [
   'chain_head_block',
   'chain_reorg_executes',
@@ -12,17 +12,17 @@ export const gethMetrics = [
   'txpool_queued',
 ] as const;
 
-/** Those that geth makes at their first use. */
+/** Metrics that geth registers only on first use. */
 export const gethLater: readonly string[] = ['p2p_egress_istanbul_100_0x15_packets'];
 
-/** kube-state-metrics, and what Prometheus makes itself. */
+/** Metrics of kube-state-metrics and of Prometheus itself. */
 export const otherMetrics: Readonly<Record<string, readonly string[]>> = {
   kube_cronjob_status_last_successful_time: ['namespace', 'cronjob'],
   ALERTS: ['alertname', 'alertstate', 'severity'],
   up: [],
 };
 
-/** Labels that the chart's monitors put to every series they scrape. */
+/** Labels that the chart's monitors add to every scraped series. */
 export const scrapeLabels = [
   'consortium',
   'organization',
@@ -56,8 +56,8 @@ const WORDS = new Set([
 ]);
 
 /**
- * Metrics and labels of an expression, by its tokens: enough to find a name that does not exist. Labels of `by (…)` and `on (…)`
- * are told for every metric of the expression. Metrics that are asked for by a pattern of their name are told as `~pattern`.
+ * Extracts metrics and labels from a PromQL expression by tokens, which is enough to catch unknown names. Labels in `by
+ * (…)` and `on (…)` are attributed to every metric. A metric selected by a name pattern is returned as `~pattern`.
  */
 export function usesOf(expression: string): Use[] {
   const grouped: string[] = [];
@@ -84,6 +84,6 @@ export function usesOf(expression: string): Use[] {
     if (call !== undefined || WORDS.has(metric.toLowerCase())) continue;
     uses.push({ metric, labels: labelsIn(selector) });
   }
-  // strings in selectors hold no metrics: they were taken with their selector
+  // Quoted label values were consumed with their selector, so they are never mistaken for metrics.
   return uses.map(({ metric, labels }) => ({ metric, labels: [...new Set([...labels, ...grouped])] }));
 }

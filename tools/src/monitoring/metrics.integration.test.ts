@@ -23,9 +23,9 @@ import { dashboards } from './dashboards.ts';
 import { gethLater, gethMetrics, otherMetrics, scrapeLabels, usesOf } from './known-metrics.ts';
 
 const log = pino({ level: 'silent' });
-/** Of Tessera’s own metrics, which are known by a pattern. */
+/** Labels of Tessera's own metrics, which queries select by a name pattern. */
 const patternLabels = ['tessera', '__name__'];
-/** Metric, as it is written to Prometheus, to its labels. */
+/** Label names by exposed metric name. */
 const known = new Map<string, readonly string[]>();
 
 function learn(registry: Registry): void {
@@ -61,7 +61,7 @@ beforeAll(async () => {
       store: new EmbeddedStore('memory://', log),
     },
   );
-  // made where users' passwords open the token, which the HSM of this test has not
+  // Credential metrics are registered only when passwords unlock the token, which this test's HSM does not support.
   const store = { whenReady: () => Promise.reject(new Error('no database')) };
   const parts = { node: {}, signer, store, hsm: {}, audit: {}, metrics: door.metrics, log };
   openCredentials(parts as unknown as Parameters<typeof openCredentials>[0]).stop();
@@ -80,7 +80,7 @@ beforeAll(async () => {
   for (const [name, names] of Object.entries(otherMetrics)) known.set(name, names);
 });
 
-/** What is wrong with an expression, in words. */
+/** Lists the unknown metrics and labels in an expression. */
 function faults(expression: string): string[] {
   const uses = usesOf(expression);
   expect(uses, `metrics in ${expression}`).not.toEqual([]);
@@ -95,7 +95,7 @@ function faults(expression: string): string[] {
   });
 }
 
-test('every query of every dashboard asks for metrics and labels that there are', () => {
+test('every dashboard query uses only existing metrics and labels', () => {
   const checked = { legends: 0, variables: 0 };
   for (const { title, panels, templating } of dashboards) {
     for (const panel of panels as { title: string; targets: { expr: string; legendFormat: string }[] }[]) {
@@ -120,7 +120,7 @@ test('every query of every dashboard asks for metrics and labels that there are'
   for (const [what, count] of Object.entries(checked)) expect(count, what).toBeGreaterThan(0);
 });
 
-test('every alert asks for metrics and labels that there are', () => {
+test('every alert uses only existing metrics and labels', () => {
   const labelsIn = (summary: string) => [...summary.matchAll(/\$labels\.(\w+)/g)].map(([, label]) => label);
   expect(alerts.flatMap(({ summary }) => labelsIn(summary))).not.toEqual([]);
   for (const { name, expr, summary } of alerts) {
@@ -130,7 +130,7 @@ test('every alert asks for metrics and labels that there are', () => {
   }
 });
 
-test('a name that is not there is found', () => {
+test('the check detects unknown metrics and labels', () => {
   expect(faults('max by (tessera) ({__name__=~"tessera_.+_sum",tessera="a"})')).toEqual([
     'there is no metric ~tessera_.+_sum',
   ]);
@@ -147,7 +147,7 @@ test('a name that is not there is found', () => {
 
 const promtool = spawnSync('promtool', ['--version']).status === 0;
 
-test.skipIf(!promtool)('promtool: the queries of dashboards are PromQL', () => {
+test.skipIf(!promtool)('promtool: dashboard queries are valid PromQL', () => {
   const rules = dashboards.flatMap(({ uid, panels }) =>
     (panels as { targets: { expr: string }[] }[]).flatMap(({ targets }) =>
       targets.map(({ expr }) => ({ record: `a:${uid.replaceAll('-', '_')}`, expr })),
@@ -165,7 +165,7 @@ test.skipIf(!promtool)('promtool: the queries of dashboards are PromQL', () => {
 const binary = process.env.GOQUORUM_BIN;
 
 describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
-  test('has the metrics that are said to be its own', async () => {
+  test('exposes every metric in gethMetrics, except those registered on first use', async () => {
     const network = await LocalNetwork.start(binary as string, { validators: 1 });
     try {
       const [node] = network.nodes as [(typeof network.nodes)[0]];

@@ -1,4 +1,4 @@
-/** The chart's configuration for the OpenTelemetry Collector, by a collector that is built of its modules (../../collector/otelcol.ts). */
+/** Runs the chart's OpenTelemetry configuration in a real collector (collector/otelcol.ts). */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,7 +18,7 @@ import { findHelm, render } from '../chart/helm.ts';
 import { ensureCollector, hasCollector } from './collector/otelcol.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'otelcol-'));
-/** Of the store that is compatible with S3, for this test only. */
+/** Credentials of the S3-compatible test server. */
 const KEYS = ['tester', 'of-this-test-only'] as const;
 const env = {
   ...process.env,
@@ -28,7 +28,7 @@ const env = {
 };
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** The configuration as the chart makes it, in a file. */
+/** Renders the chart's configuration to a file. */
 async function configuration(sink: string, ...more: string[]): Promise<string> {
   const values = ['kind=OpenTelemetry', `sink=${sink}`, ...more].flatMap((one) => [
     '--set',
@@ -40,7 +40,7 @@ async function configuration(sink: string, ...more: string[]): Promise<string> {
   return file;
 }
 
-/** The configuration with folders of its own, and without the processor that asks the API server for the pods' labels. */
+/** Adapts the configuration to a test folder, and drops the processor that reads pod labels from the API server. */
 async function runnable(place: string, sink: string, ...more: string[]): Promise<string> {
   const config = parse(readFileSync(await configuration(sink, ...more), 'utf8'));
   config.extensions.file_storage.directory = join(place, 'buffer');
@@ -54,7 +54,7 @@ async function runnable(place: string, sink: string, ...more: string[]): Promise
   return file;
 }
 
-/** Writes what a container said, as the container runtime does. */
+/** Writes a container's log file in the container runtime's format. */
 function put(place: string, container: string, name: string, lines: readonly string[]): void {
   const pod = 'demo-alpha_alpha-member-0_0b46ad8f-7a3c-4c0e-9a54-0a7a7e0c2d11';
   mkdirSync(join(place, 'pods', pod, container), { recursive: true });
@@ -62,7 +62,7 @@ function put(place: string, container: string, name: string, lines: readonly str
   writeFileSync(join(place, 'pods', pod, container, name), text);
 }
 
-/** Runs a collector until this is done, and kills it. */
+/** Runs a collector until the callback resolves, then kills it. */
 async function running(config: string, look: () => Promise<unknown>): Promise<void> {
   const args = ['--config', config, '--feature-gates=stanza.synchronousLogEmitter'];
   const collector = spawn(await ensureCollector(() => {}), args, { env, stdio: 'ignore' });
@@ -87,12 +87,12 @@ interface Written {
   }[];
 }
 
-/** Each line that the sink file has, with what was added to it. */
+/** Reads the lines and their attributes from the file sink. */
 function linesOf(file: string) {
   return existsSync(file) ? linesIn(readFileSync(file, 'utf8').split('\n').slice(0, -1)) : [];
 }
 
-/** @param batches requests in OTLP's JSON */
+/** @param batches OTLP requests as JSON */
 function linesIn(batches: readonly string[]) {
   return batches.flatMap((batch) =>
     (JSON.parse(batch) as Written).resourceLogs.flatMap(({ resource, scopeLogs }) => {
@@ -113,7 +113,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
   'OpenTelemetry Collector (QUORUM_NIGHTLY=1, Go; or in the cache)',
   () => {
     test.each([['loki', 'endpoint=https://loki.example:3100'], ['s3', 'bucket=logs', 'region=eu-1'], ['file']])(
-      'takes the configuration for %s',
+      'accepts the configuration for %s',
       async (sink, ...more) => {
         const program = await ensureCollector(() => {});
         const { stderr } = await run(program, ['validate', '--config', await configuration(sink, ...more)], { env });
@@ -122,7 +122,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       1_800_000,
     );
 
-    test('sends what it had read when it was killed, though the file is gone', async () => {
+    test('resends buffered lines after a kill, even if their log file is gone', async () => {
       let ready = false;
       const refused: string[] = [];
       const received: string[] = [];
@@ -138,7 +138,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       put(place, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
       const one = '\\"msg\\":\\"one\\"';
       try {
-        // what is sent is in the buffer on disk before
+        // A line is buffered on disk before its first send attempt.
         await running(file, () => expect.poll(() => refused.join(), { timeout: 30_000 }).toContain(one));
         rmSync(join(place, 'pods'), { recursive: true });
         ready = true;
@@ -148,9 +148,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       }
     }, 90_000);
 
-    test('writes to a bucket of a real server that is compatible with S3 (versitygw), as the chart says', async ({
-      skip,
-    }) => {
+    test("writes to a real S3-compatible server (versitygw) with the chart's configuration", async ({ skip }) => {
       const versitygw = await programForTests('versitygw');
       if (versitygw === undefined) return skip('no versitygw');
       const place = join(folder, 'bucket');
@@ -185,7 +183,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       }
     }, 300_000);
 
-    test('leaves lines in their order, which their chain of hashes is in, when programs take turns', async () => {
+    test("preserves the order of interleaved programs' lines, which the hash chain needs", async () => {
       const place = join(folder, 'turns');
       const file = await runnable(place, 'file', `directory=${place}/out`);
       const said = Array.from({ length: 12 }, (_, index) => {
@@ -205,7 +203,7 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       });
     }, 60_000);
 
-    test('says of each line which program, level and time, leaves it as it was, and begins with what was rotated away', async () => {
+    test('extracts program, level and time, keeps lines unchanged, and reads rotated files first', async () => {
       const place = join(folder, 'lines');
       const file = await runnable(place, 'file', `directory=${place}/out`);
       const ledger =

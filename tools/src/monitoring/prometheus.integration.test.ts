@@ -1,7 +1,7 @@
 /**
- * Real Prometheus and real doors by mutual TLS: quiet while the network is healthy, and the alarms of a consensus in trouble. With
- * GOQUORUM_BIN on real GoQuorum under the rules as they are shipped, which takes ten minutes; in every run on a stand-in whose blocks are
- * sealed as QBFT's are, with all times a sixth: blocks come six times as fast, and the rules wait a sixth of their time.
+ * Runs a real Prometheus against real gateways over mutual TLS. Alerts must be quiet on a healthy network, and fire
+ * when consensus degrades. With GOQUORUM_BIN, it uses real GoQuorum and the shipped rules, which takes ten minutes.
+ * Every run also uses a stand-in with QBFT seals, on which blocks and rules run six times as fast.
  */
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
@@ -27,7 +27,7 @@ const binary = process.env.GOQUORUM_BIN;
 const prometheus = spawnSync('prometheus', ['--version']).status === 0;
 const log = pino({ level: 'silent' });
 const organizations = ['alpha', 'bravo', 'charlie', 'delta', 'echo'] as const;
-/** How long a healthy network is looked at; a nightly run sets many minutes. */
+/** How long the healthy network is observed. Nightly runs set many minutes. */
 const HEALTHY_SECONDS = Number(process.env.HEALTHY_SECONDS ?? 60);
 
 interface Node {
@@ -37,7 +37,7 @@ interface Node {
   readonly metricsPort: number;
 }
 
-/** What both networks have. */
+/** The interface that the real and the stand-in network share. */
 interface Network {
   readonly nodes: readonly Node[];
   call<T>(node: Node, method: string, params?: readonly unknown[]): Promise<T>;
@@ -57,15 +57,15 @@ const kinds = [
     start: () => LocalNetwork.start(binary as string, { validators: 4, members: 1 }),
   },
   {
-    name: 'a stand-in that seals as QBFT does',
+    name: 'a stand-in with QBFT seals',
     skipped: !prometheus,
     speed: 6,
     start: () => SealedChain.start({ validators: 4, members: 1, periodMs: 2_000 / 6, requestTimeoutMs: 4_000 / 6 }),
   },
 ];
 
-describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skipped, speed, start }) => {
-  if (skipped) return void test.skip('quiet while healthy, and firing when not', () => {});
+describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, speed, start }) => {
+  if (skipped) return void test.skip('alerts fire only while the network is unhealthy', () => {});
   const folder = mkdtempSync(join(tmpdir(), 'quorum-prometheus-'));
   const doors: RunningDoor[] = [];
   let network: Network;
@@ -102,7 +102,7 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
     await startPrometheus();
   }, 300_000);
 
-  /** The member directory, with so many declared as validators. */
+  /** Writes the member directory with the first `validators` nodes declared as validators. */
   function declare(validators: number): void {
     const members = network.nodes.map(({ key }, index) => ({
       id: key.publicKey,
@@ -115,7 +115,7 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
     writeFileSync(join(folder, 'members.json'), JSON.stringify({ members }));
   }
 
-  /** All of one authority, as the test's certificates are; the first one signs and so observes. */
+  /** Starts a gateway. All share the test's one CA. Only the first has a signer, and therefore observes the ledger. */
   async function openDoor(index: number, node: Node): Promise<RunningDoor> {
     const hsm = new MemoryHsm(index);
     const signer = testSigner(hsm.account);
@@ -189,7 +189,7 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
 
   afterAll(async () => {
     if (server?.exitCode === null) {
-      const ended = once(server, 'exit'); // it writes to its folder until then
+      const ended = once(server, 'exit'); // it writes to its folder until it exits
       server.kill('SIGTERM');
       await ended;
     }
@@ -217,9 +217,9 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
     HEALTHY_SECONDS * 1000 + 150_000,
   );
 
-  test('one validator of four goes: who it is, that rounds are given up, that there is nothing to spare', async () => {
+  test('with one of four validators down, alerts name it and report round changes and no spare validator', async () => {
     const [, , , gone, member] = network.nodes as [Node, Node, Node, Node, Node];
-    // meanwhile a validator is declared that is not voted in: its alert waits the longest
+    // Also declare a validator that is not voted in. Do it now, because that alert takes the longest to fire.
     declare(5);
     await network.stop(gone, 'SIGTERM');
     await fires('QuorumProposerMissesTurns', 150, {
@@ -235,7 +235,7 @@ describe.each(kinds)('$name, and Prometheus: alerts of the consensus', ({ skippe
     expect(await names()).not.toContain('QuorumChainStalled');
   }, 1_500_000);
 
-  test('a second one goes: the chain stands still; they return, and it is over', async () => {
+  test('with two validators down, the stall alert fires, and alerts resolve when they return', async () => {
     declare(4);
     await network.stop(network.nodes[2]!, 'SIGTERM');
     await fires('QuorumChainStalled', 180, { consortium: 'demo' });

@@ -1,4 +1,4 @@
-/** Rule file, runbook pages and docs/alerts.md, as texts. */
+/** Renders the rule file, the runbooks and docs/alerts.md. */
 import { stringify } from 'yaml';
 import type { Alert } from './alerts/alert.ts';
 import { alerts, expanded } from './alerts.ts';
@@ -9,7 +9,7 @@ const GENERATED =
 /** Path of an alert's page in the repository. */
 export const runbookOf = (name: string) => `docs/runbooks/alerts/${name}.md`;
 
-/** Content of a rule file of Prometheus, and of `spec` of a PrometheusRule. */
+/** Renders the Prometheus rule file, which is also the `spec` of the PrometheusRule. */
 export function ruleFile(): string {
   const groups = [...new Set(alerts.map(({ group }) => group))].map((group) => ({
     name: `quorum-${group}`,

@@ -1,6 +1,6 @@
 /**
- * Vector's program of the chart, by the compiler that Vector itself has (its crate vrl; Vector as a whole is no crate). Building it takes
- * minutes, so it is built in the nightly run, and used wherever it is in the cache.
+ * Tests the chart's Vector program with Vector's own compiler, the `vrl` crate (Vector itself is not a crate). The
+ * build takes minutes, so only the nightly run builds it. Other runs use it if it is cached.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -42,7 +42,7 @@ const event = (message: string, container: string) => ({
 });
 
 test.skipIf(!isThere && !canBuild)(
-  'VRL (QUORUM_NIGHTLY=1, cargo): Vector’s program compiles, and says whose line it is, which program, level and time',
+  "VRL (QUORUM_NIGHTLY=1, cargo): Vector's program extracts owner, program, level and time",
   async () => {
     const ledger = '{"level":30,"time":"2026-01-01T00:00:00.123Z","program":"ledger","event":"block"}';
     const geth = '{"lvl":"warn","msg":"Round change","t":"2026-01-01T00:00:00Z"}';

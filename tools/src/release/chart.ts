@@ -8,7 +8,7 @@ export interface ChartSettings {
   /** Values under `images`. */
   readonly images: Readonly<Record<'operator' | 'sidecar' | 'softhsm', string>>;
   readonly appVersion: string;
-  /** Default: that of Chart.yaml. */
+  /** Defaults to the version in Chart.yaml. */
   readonly version?: string;
   readonly pullSecret?: string;
 }

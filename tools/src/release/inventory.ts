@@ -2,13 +2,13 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Session } from './login.ts';
 
-/** What an image says about its own content. */
+/** The package lists found in an image. */
 export interface Inventory {
   /** /usr/lib/os-release */
   readonly osRelease: string;
   /** /var/lib/dpkg/status */
   readonly dpkgStatus: string;
-  /** Absent in an image without a program of ours. */
+  /** Absent if the image contains none of this project's programs. */
   readonly program?: {
     readonly nodeVersion: string;
     /** /app/packages.json, which scripts/bundle.mjs writes. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkEngineLogin, type Session } from './login.ts';
 
-/** A stand-in for Docker whose pull fails with this message. */
+/** Runs the login check with a fake Docker whose pull fails with this message. */
 function check(stderr: string, loggedIn: boolean): Promise<boolean> {
   const session: Session = {
     engine: 'docker',
@@ -15,7 +15,7 @@ test.each([
   ['manifest for r.example/q/operator:login-check not found: manifest unknown', true, true],
   ['manifest unknown', false, true],
   ['pull access denied for r.example/q/operator, repository does not exist', true, false],
-])('"%s" passes (logged in: %s)', async (stderr, loggedIn, admitsMissing) => {
+])('pull error "%s" passes the login check (logged in: %s)', async (stderr, loggedIn, admitsMissing) => {
   expect(await check(stderr, loggedIn)).toBe(admitsMissing);
 });
 
@@ -25,6 +25,6 @@ test.each([
   ['x509: certificate signed by unknown authority', 'trust store'],
   ['http: server gave HTTP response to HTTPS client', /--plain-http.*insecure-registries/],
   ['dial tcp: lookup r.example: no such host', '--registry'],
-])('"%s" is explained', async (stderr, advice) => {
+])('pull error "%s" fails with advice', async (stderr, advice) => {
   await expect(check(stderr, false)).rejects.toThrow(advice);
 });

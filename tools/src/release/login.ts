@@ -7,7 +7,7 @@ import type { Registry } from './options.ts';
 
 type Answer = 'accepted' | 'unauthorized' | 'untrusted' | 'plain-http' | 'unreachable';
 
-/** How a registry answered a request for something that does not exist, judged by the client's message. */
+/** Classifies a registry's response to a request for a nonexistent image, from the client's error message. */
 export function classify({ code, stderr }: Pick<RunResult, 'code' | 'stderr'>): Answer {
   if (code === 0) return 'accepted';
   if (/x509:|failed to verify certificate/.test(stderr)) return 'untrusted';
@@ -24,7 +24,7 @@ export interface Session {
   readonly run: typeof run;
 }
 
-/** Options of the engine's commands that talk to the registry. Docker has this setting in its daemon. */
+/** Returns the flags for engine commands that contact the registry. Docker configures this in its daemon. */
 export function transportFlags({ engine, registry }: Session): string[] {
   return engine === 'podman' && registry.plainHttp ? ['--tls-verify=false'] : [];
 }
@@ -51,7 +51,7 @@ function refusal({ engine, registry: { host } }: Session, answer: Exclude<Answer
 
 /**
  * Checks the address, the certificate and the engine's stored login, and writes nothing to the registry.
- * @returns whether the registry admits that an image is missing. Docker Hub and others answer "denied" instead.
+ * @returns whether the registry reports a missing image as not found. Docker Hub and others return "denied" instead.
  */
 export async function checkEngineLogin(session: Session, log: (line: string) => void): Promise<boolean> {
   const { engine, registry } = session;
@@ -66,7 +66,7 @@ export async function checkEngineLogin(session: Session, log: (line: string) => 
   return answer === 'accepted';
 }
 
-/** Options that give Helm the engine's login and CA. It falls back to Docker's login by itself. */
+/** Returns flags that give Helm the engine's login and CA. Helm falls back to Docker's login by itself. */
 export async function helmFlags({ engine, registry: { host, plainHttp } }: Session): Promise<string[]> {
   const authFile = engine === 'podman' ? await podmanAuthFile(host) : undefined;
   const caFile = await engineCa(host);
@@ -87,7 +87,7 @@ export async function checkHelmLogin(session: Session, helm: string, admitsMissi
   throw new Error(`Helm cannot use the login of ${session.engine} for ${host}. Run: helm registry login ${host}`);
 }
 
-/** The first of podman's auth files, in its order, that has an entry for the host. */
+/** Finds the first of podman's auth files, in podman's search order, that has an entry for the host. */
 async function podmanAuthFile(host: string): Promise<string | undefined> {
   const { REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR, XDG_CONFIG_HOME = join(homedir(), '.config') } = process.env;
   const runtime = XDG_RUNTIME_DIR ? join(XDG_RUNTIME_DIR, 'containers') : `/run/containers/${process.getuid?.()}`;

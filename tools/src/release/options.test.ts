@@ -8,7 +8,7 @@ test.each([
   ['127.0.0.1:5000/a_b', '127.0.0.1:5000/a_b', '127.0.0.1:5000'],
   ['localhost', 'localhost', 'localhost'],
   ['registry:5000', 'registry:5000', 'registry:5000'],
-])('%s is a prefix', (given, prefix, host) => {
+])('accepts %s as a registry prefix', (given, prefix, host) => {
   expect(parse('--registry', given).registry).toEqual({ prefix, host, plainHttp: false });
 });
 
@@ -21,11 +21,11 @@ test.each([
   ['registry.example.com//quorum', '""'],
   ['registry.example.com:99999', '"registry.example.com:99999"'],
   ['', /^--registry .*required/],
-])('"%s" is refused as a prefix', (given, problem) => {
+])('refuses "%s" as a registry prefix', (given, problem) => {
   expect(() => parse('--registry', given)).toThrow(problem);
 });
 
-test('a password in the prefix is refused and not repeated', () => {
+test('refuses a password in the prefix without echoing it', () => {
   expect(() => parse('--registry', 'https://me:hunter2@registry.example.com')).toThrow(/^(?!.*hunter2).*credentials/s);
 });
 
@@ -38,11 +38,11 @@ test.each([
   ['--base-images', 'alpine'],
   ['--out', ''],
   ['--password', 'x'],
-])('%s "%s" is refused by name', (option, value) => {
+])('refuses %s "%s" and names the option', (option, value) => {
   expect(() => parse('--registry', 'localhost', option, value)).toThrow(option);
 });
 
-test('--out is relative to where the command was typed', () => {
+test("--out is relative to the user's working directory", () => {
   expect(parse('--registry', 'localhost', '--out', 'out', '--version', '1.2.3-rc.1')).toMatchObject({
     out: '/home/user/out',
     version: '1.2.3-rc.1',

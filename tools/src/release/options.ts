@@ -17,14 +17,14 @@ Credentials come from docker login or podman login. See docs/release.md.`;
 export interface Registry {
   /** Host and path, without a trailing slash. */
   readonly prefix: string;
-  /** With its port. */
+  /** Host name, with the port if given. */
   readonly host: string;
   readonly plainHttp: boolean;
 }
 
 export interface ReleaseOptions {
   readonly registry: Registry;
-  /** Absolute. */
+  /** Absolute path of the output directory. */
   readonly out: string;
   readonly version?: string;
   readonly pullSecret?: string;
@@ -39,8 +39,8 @@ const PATH_SEGMENT = /^[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*$/;
 const VERSION = /^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-(?!0\d+(\.|$))[-\w]+(\.(?!0\d+(\.|$))[-\w]+)*)?$/;
 
 /**
- * @param cwd what a relative `--out` is relative to
- * @throws Error that names the option and says what it takes
+ * @param cwd base directory of a relative `--out`
+ * @throws Error that names the option and its valid values
  */
 export function parseOptions(args: string[], cwd: string): ReleaseOptions {
   const text = { type: 'string' } as const;
@@ -86,7 +86,7 @@ export function parseOptions(args: string[], cwd: string): ReleaseOptions {
 }
 
 function parsePrefix(given: string): Pick<Registry, 'prefix' | 'host'> {
-  // The value is not repeated, since it may hold a password.
+  // Do not echo the value, because it may contain a password.
   if (given.includes('@')) {
     throw new Error('--registry must not contain credentials or a digest. Log in with docker login or podman login.');
   }
@@ -97,7 +97,7 @@ function parsePrefix(given: string): Pick<Registry, 'prefix' | 'host'> {
   const [host = '', ...path] = prefix.split('/');
   const match = HOST.exec(host);
   if (match === null || Number(match.groups?.port) > 65535) throw refuse(`"${host}" is not a lowercase host and port`);
-  // An engine would take such a name for an account on Docker Hub.
+  // An engine would treat such a name as a Docker Hub account.
   if (!/[.:]|^localhost$/.test(host)) throw refuse(`the host is missing. For Docker Hub, use docker.io/${host}`);
   const bad = path.find((segment) => !PATH_SEGMENT.test(segment));
   if (bad !== undefined) throw refuse(`"${bad}" may have only lowercase letters, digits and separators, and no tag`);

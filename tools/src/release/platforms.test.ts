@@ -4,7 +4,7 @@ import { choosePlatforms } from './platforms.ts';
 
 const [AMD, ARM] = ['linux/amd64', 'linux/arm64'];
 
-/** A stand-in for an arm64 engine that can run programs of these platforms. */
+/** Chooses platforms with a fake arm64 engine that can run programs for `runs`. */
 function choose(runs: string[], bases: 'official' | 'local', wanted?: string[]) {
   const build = async ({ platform = '' }: BuildOptions) => {
     if (!runs.includes(platform)) throw new Error('exec format error');
@@ -20,7 +20,7 @@ test.each([
   ['official', [ARM], /linux\/amd64 .*QEMU.*exec format error/],
   ['local', [AMD, ARM], /linux\/amd64 .*--base-images official/],
 ] as const)(
-  'with %s bases, a platform that cannot be built is reported, and fails if asked for',
+  'with %s bases, a platform that cannot be built is reported, and is an error if requested',
   async (bases, runs, why) => {
     expect(await choose([...runs], bases)).toEqual({ platforms: [ARM], omitted: [expect.stringMatching(why)] });
     await expect(choose([...runs], bases, [AMD, ARM])).rejects.toThrow(why);

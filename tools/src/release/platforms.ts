@@ -10,7 +10,7 @@ export interface PlatformChoice {
 }
 
 /**
- * The platforms that this builder can build. A foreign one needs official base images and an emulator.
+ * Returns the platforms that this builder can build. A foreign platform needs official base images and an emulator.
  * @param wanted if given, all of them must be possible
  * @param scratch an empty directory
  */

@@ -6,7 +6,7 @@ const TAGGED = 'r.example/q/cli:1.0.0';
 const IMAGES = [`${TAGGED}-amd64`, `${TAGGED}-arm64`];
 const digest = `sha256:${'a'.repeat(64)}`;
 
-/** Publishes with a stand-in for Docker. release.integration.test.ts runs the real podman. */
+/** Publishes with a fake Docker. release.integration.test.ts runs the real podman. */
 function publish(run: Session['run']): Promise<string> {
   const registry = { prefix: 'r.example/q', host: 'r.example', plainHttp: false };
   return publishIndex({ engine: 'docker', registry, run }, TAGGED, IMAGES, '');

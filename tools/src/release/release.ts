@@ -17,7 +17,7 @@ import { choosePlatforms, type PlatformChoice } from './platforms.ts';
 import { publishChart, publishIndex } from './publish.ts';
 import { buildSbom, type InventoriedImage } from './sbom.ts';
 
-/** The quickest build comes first, so that a missing permission to push shows early. */
+/** The quickest build comes first, so that a missing push permission is found early. */
 const IMAGES = ['softhsm', 'operator', 'signer-sidecar', 'cli'] as const;
 
 /** Content of release.json. */
@@ -57,7 +57,7 @@ export async function release(options: ReleaseOptions, log: Log): Promise<Releas
     const chart = await packageChart(helm, settings, { scratch, out });
     await writeFile(join(out, 'install.yaml'), await releasedInstallYaml(join(out, chart.file), version));
     const files = await publishFiles(work, out);
-    // Last, so that a published chart never refers to something that is missing.
+    // Publish the chart last, so that it never refers to a missing image.
     await publishChart(session, helm, join(out, chart.file));
 
     const url = `oci://${registry.prefix}/quorum-operator`;
@@ -69,7 +69,7 @@ export async function release(options: ReleaseOptions, log: Log): Promise<Releas
   }
 }
 
-/** Everything that can be checked before the first build. */
+/** Checks all prerequisites before the first build. */
 async function prepare(options: ReleaseOptions, scratch: string, log: Log): Promise<Work> {
   const engine = await findEngine({ rootless: true }).catch(() => undefined);
   const canBeLocal = engine?.name === 'podman' && process.getuid?.() === 0;
@@ -125,7 +125,10 @@ function publishImages(work: Work): Promise<InventoriedImage[]> {
   });
 }
 
-/** As an ordinary image, which every registry accepts and every mirroring tool copies. */
+/**
+ * Publishes install.yaml and the SBOM as an ordinary image, which every registry accepts and every mirroring tool
+ * copies.
+ */
 async function publishFiles({ engine, session, version, scratch }: Work, out: string): Promise<string> {
   const context = await mkdtemp(join(scratch, 'files-'));
   const names = ['install.yaml', 'sbom.cdx.json'];

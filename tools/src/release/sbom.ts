@@ -28,7 +28,7 @@ export interface Sbom {
   readonly dependencies: readonly { ref: string; dependsOn: string[] }[];
 }
 
-/** A CycloneDX document. Each image and platform is a component that depends on the packages in it. */
+/** Builds a CycloneDX document. Each image and platform is a component that depends on its packages. */
 export function buildSbom(images: readonly InventoriedImage[], version: string, uuid: string, now: Date): Sbom {
   const root: Component = { type: 'application', 'bom-ref': 'quorum-operator', name: 'quorum-operator', version };
   const parts = images.map((image) => ({ container: container(image, version), content: contentOf(image.inventory) }));

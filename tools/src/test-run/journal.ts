@@ -1,4 +1,7 @@
-/** The results of test files, one JSON line each. A line is written when its file ends, so an interrupted run loses none. */
+/**
+ * A journal of test results with one JSON line per file. Each is written when its file finishes, so an interrupted run
+ * loses none.
+ */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
@@ -8,7 +11,7 @@ export interface FileResult {
   /** Relative to the repository. */
   readonly file: string;
   readonly seconds: number;
-  /** A failure outside the tests: of an import or a hook, or an unhandled error. */
+  /** A failure outside the tests: in an import or a hook, or an unhandled error. */
   readonly error?: string | undefined;
   readonly tests: readonly { readonly title: string; readonly state: string; readonly error?: string | undefined }[];
 }
@@ -19,7 +22,7 @@ export function appendResult(journal: string, result: FileResult): void {
   appendFileSync(journal, `\n${JSON.stringify(result)}\n`);
 }
 
-/** The latest result of each file. Incomplete lines are ignored. */
+/** Returns the latest result of each file. Incomplete lines are ignored. */
 export function readResults(journal: string): Map<string, FileResult> {
   const results = new Map<string, FileResult>();
   for (const line of existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : []) {
@@ -31,7 +34,10 @@ export function readResults(journal: string): Map<string, FileResult> {
   return results;
 }
 
-/** The release tier's journal for the checked-out commit; undefined if there are uncommitted changes, or no Git repository. */
+/**
+ * Returns the release tier's journal for the checked-out commit, or undefined if the tree is dirty or not a Git
+ * repository.
+ */
 export async function journalOfCommit(checkout: string): Promise<string | undefined> {
   const git = async (...args: string[]): Promise<string | undefined> =>
     (await run('git', args, { cwd: checkout }).catch(() => undefined))?.stdout.trim();

@@ -23,7 +23,7 @@ function section(title: string, lines: readonly string[]): void {
   for (const line of lines) output.line(line);
 }
 
-/** The files of each selected project that has any. @throws if a named file is in none of the projects */
+/** Returns the files of each selected project that has any. @throws if a named file is in none of the projects */
 function selectFiles({ tier, parts, files }: Options): Map<Project, string[]> {
   const matches = (file: string, name: string): boolean => file.includes(relative(repository, name));
   const isSelected = (file: string): boolean => files.length === 0 || files.some((name) => matches(file, name));

@@ -33,7 +33,7 @@ async function hasCluster(): Promise<boolean> {
   return 'kind' in possible && (possible.kind === 'local' || canProvide('kind', 'kubectl', 'helm'));
 }
 
-/** Every accepted reason for a skip. A skip is reported under the first absent need that covers it. */
+/** Lists every accepted reason for a skip. A skip is reported under the first missing prerequisite that covers it. */
 export function needsOf({ projects, named }: Selection): Need[] {
   return [
     {

@@ -16,7 +16,7 @@ export const USAGE = `npm test | npm run test:full | npm run test:release [-- [P
 export interface Options {
   readonly tier: Tier;
   readonly parts: readonly Part[];
-  /** Paths, or ends of paths. Empty: all files of the tier. */
+  /** Paths or partial paths. If empty, all files of the tier run. */
   readonly files: readonly string[];
   readonly skips: boolean;
   readonly status: boolean;

@@ -16,11 +16,14 @@ export interface Plan {
   readonly left: readonly string[];
   /** Results of an earlier run that still count. */
   readonly kept: readonly FileResult[];
-  /** The files that an absent need blocks. */
+  /** Files that cannot start because a prerequisite is missing. */
   readonly skipped: Tally['skipped'];
 }
 
-/** Splits a project's files. An earlier result is kept if it has no failure, and the needs behind its skips are still absent. */
+/**
+ * Splits a project's files into those to run, keep and skip. An earlier result is kept if it has no failure and the
+ * prerequisites of its skipped tests are still missing.
+ */
 export function planOf(
   project: Project,
   files: readonly string[],

@@ -34,7 +34,7 @@ async function provideTessera(log: Log): Promise<void> {
 }
 
 /**
- * Provides what it can, and returns the needs that this run still lacks. As root on Debian, it installs missing packages.
+ * Installs the prerequisites that it can (packages only as root on Debian), and returns those still missing.
  * @throws in the release tier if there is no GoQuorum
  */
 export async function findAbsentNeeds(selection: Selection, tier: Tier, log: Log): Promise<Need[]> {
@@ -54,19 +54,19 @@ export async function findAbsentNeeds(selection: Selection, tier: Tier, log: Log
   return absentOf(needs);
 }
 
-/** One line that says what is missing and, for a package, how to install it. */
+/** Formats a missing prerequisite and, for a package, how to install it. */
 export function absenceNotice({ name, apt }: Need): string {
   return `missing: ${name}${apt === undefined ? '' : ` (apt-get install ${apt})`}`;
 }
 
 /**
- * Gets programs before the tests start: a build during the run would starve the tests beside it.
- * The quick tier has no test of a program that must be compiled.
+ * Builds programs before the tests start, because a build during the run would starve concurrent tests. No test of the
+ * quick tier needs a compiled program.
  */
 export async function buildPrograms({ projects, named }: Selection, tier: Tier, log: Log): Promise<void> {
   const usesHelm = projects.includes('integration') || projects.includes('api');
   if (usesHelm && findHelm() === undefined && (await canProvide('helm'))) await ensurePrograms(['helm'], log);
-  // A named file builds what it uses.
+  // Files named on the command line build their own programs.
   if (named) return;
   if (projects.includes('integration')) await programForTests('weed');
   if (tier === 'quick' || !(await hasGo())) return;

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 
 const PACKAGES = '{common,operator,signer-sidecar,cli,tools,e2e}';
-/** Each needs a cluster of its own, and the cores that the other scenarios' cluster would take. */
+/** These scenarios each need their own cluster, and the cores that the shared cluster would take. */
 const OWN_CLUSTER = 'e2e/scenarios/{production,unfriendly,quick-start}.e2e.test.ts';
 
 const files = (include: string, ...exclude: string[]): { include: string[]; exclude: string[] } => ({
@@ -22,7 +22,10 @@ export type Project = keyof typeof PROJECTS;
 
 const CORES = availableParallelism();
 
-/** Integration and API tests also wait, so they get one extra worker. More only add load. Each API worker has its own server. */
+/**
+ * Integration and API tests spend time waiting, so they get one extra worker. More would only add load. Each API worker
+ * has its own server.
+ */
 export const WORKERS: Readonly<Record<Project, number>> = {
   unit: CORES,
   integration: CORES + 1,

@@ -4,7 +4,7 @@ import { appendResult } from './journal.ts';
 
 interface UnhandledError {
   readonly message?: string;
-  /** The file that was running, if vitest knows it. */
+  /** The file that was running, if vitest recorded it. */
   readonly VITEST_TEST_PATH?: string;
 }
 

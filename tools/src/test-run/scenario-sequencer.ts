@@ -1,6 +1,6 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Scenarios share one cluster, so they run in the order of their names: the last one looks back at what all of them did. */
+/** Runs scenarios in name order, because they share one cluster and the last one audits the requests of all others. */
 export default class ByNameSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isScenario = ({ project }: TestSpecification) => project.name === 'e2e';

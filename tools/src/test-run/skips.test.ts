@@ -20,30 +20,30 @@ test.each([
   ['a/chain.test.ts', 'seals (GOQUORUM_BIN)', 'missing geth'],
   ['a/mount.test.ts', 'mounts', 'missing root'],
   ['b/any.test.ts', 'mounts', 'missing root'],
-])('an absent need excuses a skip in %s', (file, title, reason) => {
+])('a missing prerequisite excuses a skip in %s', (file, title, reason) => {
   const skipped = [{ name: `${file}: ${title}`, reason }];
   expect(skip(file, title, [etcd, geth, root])).toEqual({ passed: 0, failed: [], skipped });
 });
 
 test.each([
-  ['its need is present', 'seals (GOQUORUM_BIN)', [root]],
-  ['the absent needs belong to other tests', 'stores', [etcd, geth, root]],
-])('a skip fails the run by name when %s', (_, title, absent) => {
+  ['its prerequisite is present', 'seals (GOQUORUM_BIN)', [root]],
+  ["only other tests' prerequisites are missing", 'stores', [etcd, geth, root]],
+])('a skip fails the run and names the test when %s', (_, title, absent) => {
   const failed = [expect.stringContaining(`a/chain.test.ts: ${title}: skipped`)];
   expect(skip('a/chain.test.ts', title, absent)).toEqual({ passed: 0, failed, skipped: [] });
 });
 
-test('a failed hook is one failure, whatever it skips', () => {
+test('a failed hook counts as one failure, however many tests it skips', () => {
   expect(skip('a/chain.test.ts', 'signs', [], 'no token').failed).toEqual(['a/chain.test.ts: no token']);
 });
 
-test('an absent need blocks its projects and files, and no others', () => {
+test('a missing prerequisite blocks only its own projects and files', () => {
   expect(blockerOf('api', 'a/any.test.ts', [geth, etcd])).toBe(etcd);
   expect(blockerOf('unit', 'a/store.test.ts', [etcd])).toBe(etcd);
   expect(blockerOf('unit', 'a/mount.test.ts', [etcd, root])).toBeUndefined();
 });
 
-test('the declared needs name projects and paths that exist', () => {
+test('the declared prerequisites name projects and paths that exist', () => {
   const paths = needsOf({ projects: [], named: false }).flatMap(({ files = [], blocks = [] }) => [...files, ...blocks]);
   expect(paths).toContain('api');
   expect(paths.filter((path) => !(path in PROJECTS) && !existsSync(join(REPOSITORY, path)))).toEqual([]);

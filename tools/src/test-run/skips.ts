@@ -1,11 +1,11 @@
 import type { Project } from './projects.ts';
 
-/** Something that tests need and that a run may lack. Its absence is the only accepted reason for a skip. */
+/** A prerequisite of some tests. Its absence is the only accepted reason for a skip. */
 export interface Need {
-  /** What it is and, where that is not obvious, how to get it. */
+  /** Description and, if not obvious, how to get it. */
   readonly name: string;
   readonly present: () => boolean | Promise<boolean>;
-  /** The Debian package that provides it. It is installed when the run is root's. */
+  /** The Debian package that provides it. A run as root installs it. */
   readonly apt?: string;
   /** Tests whose full name matches may skip themselves. */
   readonly titles?: RegExp;
@@ -21,12 +21,12 @@ export interface Skip {
   readonly title: string;
 }
 
-/** The first absent need that excuses a skipped test. A skip without one fails the run. */
+/** Returns the first missing prerequisite that excuses a skipped test. A skip without one fails the run. */
 export function excuseFor({ file, title }: Skip, absent: readonly Need[]): Need | undefined {
   return absent.find(({ titles, files }) => titles?.test(title) || files?.some((path) => file.startsWith(path)));
 }
 
-/** The first absent need that keeps a file from being started. */
+/** Returns the first missing prerequisite that keeps a file from starting. */
 export function blockerOf(project: Project, file: string, absent: readonly Need[]): Need | undefined {
   return absent.find(({ blocks }) => blocks?.includes(project) || blocks?.includes(file));
 }

@@ -3,7 +3,7 @@ import { excuseFor, type Need } from './skips.ts';
 
 export interface Tally {
   readonly passed: number;
-  /** One line each. They are repeated at the end, because a long log may be cut in the middle. */
+  /** One line per failure. They are repeated at the end, because a long log may be truncated in the middle. */
   readonly failed: string[];
   readonly skipped: { readonly name: string; readonly reason: string }[];
 }
@@ -24,7 +24,7 @@ export function sum(tallies: readonly Partial<Tally>[]): Tally {
   };
 }
 
-/** Counts a file's tests. A skip that no absent need excuses is a failure, and so is an error outside the tests. */
+/** Counts a file's tests. An unexcused skip is a failure, and so is an error outside the tests. */
 export function tallyOf({ file, error, tests }: FileResult, absent: readonly Need[]): Tally {
   const isBroken = error !== undefined || tests.some(({ state }) => state === 'failed');
   const tallies = tests.map(({ title, state, error }): Partial<Tally> => {
@@ -33,7 +33,7 @@ export function tallyOf({ file, error, tests }: FileResult, absent: readonly Nee
     if (state === 'failed') return { failed: [`${name}: ${beginning(error)}`] };
     const need = excuseFor({ file, title }, absent);
     if (need !== undefined) return { skipped: [{ name, reason: `missing ${need.name}` }] };
-    // vitest reports the tests behind a failed hook as skipped.
+    // vitest reports the tests after a failed hook as skipped.
     if (isBroken) return { skipped: [{ name, reason: 'its file failed' }] };
     return {
       failed: [`${name}: skipped, but no missing prerequisite in tools/src/test-run/needs.ts explains the skip`],

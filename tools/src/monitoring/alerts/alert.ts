@@ -1,4 +1,4 @@
-/** What an alert is made of. */
+/** The definition of an alert and its runbook. */
 
 export interface Alert {
   readonly name: string;
@@ -6,16 +6,16 @@ export interface Alert {
   readonly group: 'consensus' | 'network' | 'privacy' | 'signer' | 'operator' | 'ledger';
   /** PromQL. */
   readonly expr: string;
-  /** How long it must hold. */
+  /** How long the expression must match before the alert fires. */
   readonly for: string;
-  /** Names the node or member; labels in Prometheus' template language. */
+  /** Prometheus template that names the affected node or member. */
   readonly summary: string;
-  /** What it means: first paragraph of its page. */
+  /** The alert's description, and the first paragraph of its runbook. */
   readonly means: string;
-  /** Queries or commands that show more. */
+  /** Diagnostic queries and commands. */
   readonly see: readonly string[];
   readonly todo: string;
 }
 
-/** The node that it is about. */
+/** Template that names the affected node. */
 export const node = '{{ $labels.node }} of {{ $labels.organization }}';

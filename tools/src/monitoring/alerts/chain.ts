@@ -5,7 +5,7 @@ export const chainAlerts: readonly Alert[] = [
     name: 'QuorumChainStalled',
     severity: 'critical',
     group: 'consensus',
-    // chains whose blocks come in minutes have time-outs of minutes, or an empty period that long
+    // The `unless` clauses allow for slow chains, whose request timeout or empty block period is minutes long.
     expr: '(time() - max by (consortium) (quorum_node_block_timestamp_seconds) > 60) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < 5 * max by (consortium) (quorum_consortium_request_timeout_seconds)) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < max by (consortium) (quorum_consortium_fresh_block_seconds))',
     for: '15s',
     summary: 'The chain of %WHERE% has stalled: the last block is {{ $value | humanizeDuration }} old',
@@ -156,8 +156,9 @@ export const chainAlerts: readonly Alert[] = [
     name: 'QuorumReorganization',
     severity: 'critical',
     group: 'consensus',
-    // Blocks are replaced in the first seconds after a kill: a node that was away for long comes back with a count that never grew. Where nothing at all was
-    // scraped ten minutes ago, nobody knows when that was.
+    // Blocks are replaced in the first seconds after a kill, so a node that was down for long returns with a count that
+    // increase() never sees grow. The first clause catches that, unless Prometheus scraped nothing ten minutes ago and
+    // the age of the count is unknown.
     expr: 'max by (consortium, organization, node) (chain_reorg_executes) > 0 unless max by (consortium, organization, node) (chain_reorg_executes offset 10m) > 0 and on () count(up offset 10m) > 0 or max by (consortium, organization, node) (increase(chain_reorg_executes[10m])) > 0 or max by (consortium, organization, node) (increase(quorum_ledger_reorganizations_total[10m])) > 0',
     for: '0s',
     summary: `Node ${node} replaced finalized blocks`,

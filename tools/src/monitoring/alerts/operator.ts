@@ -5,7 +5,8 @@ export const operatorAlerts: readonly Alert[] = [
     name: 'QuorumOperatorDown',
     severity: 'critical',
     group: 'operator',
-    // where the operator was not scraped within a week, nobody scrapes it; what has ended has no series that could be 0
+    // A stopped operator has no series that could be 0, so compare with the past week. No series in that week means
+    // that the operator is not monitored.
     expr: 'max by (name) (max_over_time(leader_election_master_status{name="quorum-operator"}[7d:10m])) unless max by (name) (leader_election_master_status{name="quorum-operator"}) == 1',
     for: '5m',
     summary: 'The operator is down or not scraped: no scraped replica holds the Lease {{ $labels.name }}',
@@ -62,7 +63,7 @@ export const operatorAlerts: readonly Alert[] = [
     name: 'QuorumBackupTooOld',
     severity: 'critical',
     group: 'operator',
-    // a weekly one is not too old on the second day: it fails, or is overdue, or a week has gone by
+    // A weekly backup is not too old after 26 hours. It must also be failing, overdue or more than eight days old.
     expr: 'time() - quorum_backup_last_success_timestamp_seconds > 26 * 3600 and (quorum_backup_failing == 1 or quorum_backup_next_timestamp_seconds < time() - 7200 or (quorum_backup_last_success_timestamp_seconds > 0 and time() - quorum_backup_last_success_timestamp_seconds > 8 * 86400 and quorum_backup_next_timestamp_seconds > 0))',
     for: '0s',
     summary:
@@ -88,7 +89,7 @@ export const operatorAlerts: readonly Alert[] = [
     name: 'QuorumControlFails',
     severity: 'warning',
     group: 'operator',
-    // what never held is in the report and the dashboard; an alarm is what holds no more
+    // Alert only on regressions. Controls that never passed appear in the report and the dashboard.
     expr: 'max by (consortium, control, scope) (quorum_control_verdict{verdict="Fail"}) == 1 and max by (consortium, control, scope) (max_over_time(quorum_control_verdict{verdict=~"Pass|Attested"}[1d:10m])) == 1',
     for: '1m',
     summary: 'Checklist control {{ $labels.control }} has started failing for {{ $labels.scope }} in %WHERE%',

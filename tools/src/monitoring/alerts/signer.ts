@@ -96,7 +96,7 @@ export const signerAlerts: readonly Alert[] = [
     name: 'QuorumAuditChainBroken',
     severity: 'critical',
     group: 'signer',
-    // doors that have just started know of no fault until one of them has verified the whole log
+    // Restarted gateways report no faults until one of them has verified the whole log.
     expr: 'quorum_signer_audit_faults > 0 or (max_over_time(quorum_signer_audit_faults[1d]) > 0 unless on (consortium, organization) quorum_signer_audit_verified_timestamp_seconds)',
     for: '0s',
     summary: `Node ${node} found {{ $value }} faults in the audit log`,

@@ -1,10 +1,10 @@
-/** What a dashboard is made of. */
+/** One panel of a dashboard. */
 
 export interface Panel {
   readonly title: string;
   readonly kind?: 'timeseries' | 'stat' | 'table';
   readonly unit?: string;
-  /** PromQL to legend. */
+  /** Legends by PromQL query. */
   readonly queries: Readonly<Record<string, string>>;
 }
 
@@ -14,7 +14,7 @@ export interface Board {
   readonly panels: readonly Panel[];
 }
 
-/** Variables of every dashboard, as a matcher: the consortium. */
+/** Label matcher for the dashboards' consortium variable. */
 export const C = 'consortium=~"$consortium"';
-/** Consortium and organization. */
+/** Label matcher for the consortium and organization variables. */
 export const CO = `${C},organization=~"$organization"`;

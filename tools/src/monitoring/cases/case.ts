@@ -1,13 +1,13 @@
-/** For each alert: series under which it fires, with the words it then says, and series under which it must be quiet. */
+/** A test case for an alert: series that make it fire, the expected summary, and series that must not. */
 
-/** Name and labels to values in promtool's notation, a value every 15 seconds from time 0. */
+/** Values by series, in promtool's notation, with one sample every 15 seconds from time 0. */
 type Series = Readonly<Record<string, string>>;
 
 export interface Case {
   readonly fires: Series;
-  /** Others under which it fires with the same words. */
+  /** Alternative series that fire the alert with the same summary. */
   readonly firesToo?: Series;
-  /** When it is looked at, promtool's duration. */
+  /** Evaluation time, as a promtool duration. */
   readonly at: string;
   /** Labels besides alertname and severity. */
   readonly labels: Readonly<Record<string, string>>;

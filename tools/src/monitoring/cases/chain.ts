@@ -12,14 +12,14 @@ export const chainCases: Readonly<Record<string, Case>> = {
     at: '5m',
     labels: { consortium: 'demo' },
     summary: 'The chain of consortium demo has stalled: the last block is 4m 0s old',
-    // one node that stands still is not the chain
+    // One stalled node is not a stalled chain.
     quiet: {
       [`quorum_node_block_timestamp_seconds{${who}}`]: '0x40',
       'quorum_node_block_timestamp_seconds{consortium="demo",organization="bravo",node="bravo-validator"}': '0+15x40',
-      // a block every two minutes is what this consortium asked for
+      // This consortium is configured for a block every two minutes.
       'quorum_node_block_timestamp_seconds{consortium="slow",organization="alpha",node="slow-validator"}': '0x40',
       'quorum_consortium_request_timeout_seconds{consortium="slow"}': '150x40',
-      // an empty block every five minutes
+      // This consortium is configured for an empty block every five minutes.
       'quorum_node_block_timestamp_seconds{consortium="idle",organization="alpha",node="idle-validator"}': '0x40',
       'quorum_consortium_request_timeout_seconds{consortium="idle"}': '10x40',
       'quorum_consortium_fresh_block_seconds{consortium="idle"}': '315x40',
@@ -44,7 +44,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     at: '6m',
     labels: { consortium: 'demo', validator: '0xa1', member: 'bravo-validator', difference: 'undeclared' },
     summary: 'The validator set of consortium demo differs from the spec: bravo-validator (0xa1) is undeclared',
-    // a vote that is under way
+    // A vote is in progress.
     quiet: { [`quorum_ledger_validator_difference{${who},${validator},difference="missing"}`]: '1x10 stale' },
   },
   QuorumSealingAtQuorum: {
@@ -56,7 +56,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     at: '5m',
     labels: { consortium: 'demo' },
     summary: 'Only 3 validators of consortium demo are sealing: the chain cannot tolerate another failure',
-    // one validator alone, as a try-out has it, has nothing to spare ever
+    // A single-validator network never tolerates a failure.
     quiet: {
       [`quorum_ledger_sealing_validators{${who}}`]: '1x44',
       [`quorum_ledger_quorum_validators{${who}}`]: '1x44',
@@ -68,7 +68,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     at: '1m',
     labels: { consortium: 'demo', reason: 'TransitionImminent' },
     summary: 'Some nodes of consortium demo lack an imminent or past transition',
-    // on its way, with time left
+    // The transition is still rolling out, with time left.
     quiet: { [`quorum_condition{${transition},reason="TransitionUnconfirmed"}`]: '0x40' },
   },
   QuorumPeerLost: {
@@ -121,7 +121,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     },
   },
   QuorumReorganization: {
-    // killed, and back after twelve minutes
+    // The node is killed, and returns after twelve minutes.
     fires: { [`chain_reorg_executes{${who}}`]: '0x4 _x48 1x40', up: '1x100' },
     at: '14m',
     labels,
@@ -129,7 +129,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     quiet: {
       [`chain_reorg_executes{${who}}`]: '1x80',
       [`quorum_ledger_reorganizations_total{${who}}`]: '0x80',
-      // the first scrapes of a new Prometheus
+      // The first scrapes of a new Prometheus.
       'chain_reorg_executes{consortium="demo",organization="bravo",node="bravo-member"}': '_x48 1x40',
     },
   },

@@ -10,16 +10,16 @@ export const operatorCases: Readonly<Record<string, Case>> = {
       [`leader_election_master_status{${lease},pod="a"}`]: '1x10 stale',
       [`leader_election_master_status{${lease},pod="b"}`]: '0x10 stale',
     },
-    // one runs, and cannot take the lease
+    // A replica is running but cannot acquire the Lease.
     firesToo: { [`leader_election_master_status{${lease},pod="a"}`]: '0x44' },
     at: '10m',
     labels: { name: 'quorum-operator' },
     summary: 'The operator is down or not scraped: no scraped replica holds the Lease quorum-operator',
     quiet: {
-      // a leads, then b, then none for less than five minutes
+      // Pod a leads, then pod b, then neither for less than five minutes.
       [`leader_election_master_status{${lease},pod="a"}`]: '1x4 stale',
       [`leader_election_master_status{${lease},pod="b"}`]: '0x8 1x17 0x20',
-      // another program's
+      // Another program's Lease.
       'leader_election_master_status{name="cert-manager-controller",pod="c"}': '1x4 stale',
     },
   },
@@ -35,7 +35,7 @@ export const operatorCases: Readonly<Record<string, Case>> = {
     at: '10m',
     labels: { kind: 'QuorumNode', namespace: 'demo-alpha', name: 'alpha-member' },
     summary: 'The token issuer keys (JWKS) for QuorumNode demo-alpha/alpha-member cannot be fetched',
-    // a short outage of the issuer
+    // A short outage of the issuer.
     quiet: { [issuerKeys('JwksFetchFailed')]: '0x4 stale', [issuerKeys('JwksFetched')]: '_x5 1x39' },
   },
   QuorumAttestationEnds: {
@@ -61,14 +61,14 @@ export const operatorCases: Readonly<Record<string, Case>> = {
     labels: { namespace: 'demo-alpha', name: 'daily', consortium: 'demo', organization: 'alpha' },
     summary: 'Backup demo-alpha/daily of alpha is too old: the last successful backup was 1d 2h 5m 0s ago',
     quiet: {
-      // a weekly one, on its third day
+      // A weekly backup on its third day.
       [`quorum_backup_last_success_timestamp_seconds{${backup},name="weekly"}`]: '-259200x44',
       [`quorum_backup_failing{${backup},name="weekly"}`]: '0x44',
       [`quorum_backup_next_timestamp_seconds{${backup},name="weekly"}`]: '345600x44',
-      // one that was asked for once, long ago
+      // A one-off backup from long ago.
       [`quorum_backup_last_success_timestamp_seconds{${backup},name="once"}`]: '-2592000x44',
       [`quorum_backup_failing{${backup},name="once"}`]: '0x44',
-      // a new one, whose first time comes
+      // A new backup whose first run is not due yet.
       [`quorum_backup_last_success_timestamp_seconds{${backup},name="new"}`]: '0x44',
       [`quorum_backup_failing{${backup},name="new"}`]: '0x44',
       [`quorum_backup_next_timestamp_seconds{${backup},name="new"}`]: '3600x44',
@@ -95,7 +95,7 @@ export const operatorCases: Readonly<Record<string, Case>> = {
     labels: { consortium: 'demo', control: 'client.tls', scope: 'QuorumNode/demo-alpha/alpha-member' },
     summary:
       'Checklist control client.tls has started failing for QuorumNode/demo-alpha/alpha-member in consortium demo',
-    // it never held; it holds again
+    // One control never passed, and the other has recovered.
     quiet: {
       [`quorum_control_verdict{${control},verdict="Fail"}`]: '1x90',
       'quorum_control_verdict{consortium="demo",control="client.cors",scope="x",verdict="Pass"}': '1x40 _x5 1x40',

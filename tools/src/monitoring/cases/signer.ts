@@ -81,7 +81,7 @@ export const signerCases: Readonly<Record<string, Case>> = {
       [`quorum_signer_audit_faults{${who}}`]: '0x4 2x40',
       [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x44',
     },
-    // all doors restart
+    // All gateways restart.
     firesToo: {
       [`quorum_signer_audit_faults{${who}}`]: '2x4 0x40',
       [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x4 stale',
@@ -89,7 +89,7 @@ export const signerCases: Readonly<Record<string, Case>> = {
     at: '5m',
     labels,
     summary: 'Node alpha-member of alpha found 2 faults in the audit log',
-    // it was repaired, and verified since
+    // The log was repaired and has been verified since.
     quiet: {
       [`quorum_signer_audit_faults{${who}}`]: '2x4 0x40',
       [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x4 stale _x4 1x40',

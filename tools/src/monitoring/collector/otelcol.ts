@@ -1,6 +1,6 @@
 /**
- * A real OpenTelemetry Collector, for the chart's configuration: built of its modules, as the official images are. That takes minutes, so
- * the release tier builds it, and every run uses it where it is in the cache.
+ * A real OpenTelemetry Collector for testing the chart's configuration, built from its Go modules like the official
+ * images. The build takes minutes, so only the release tier builds it. Other runs use it if it is cached.
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -14,7 +14,7 @@ const NAME = 'otelcol';
 const SOURCE = join(import.meta.dirname, 'otelcol');
 const FILES = ['main.go', 'pods.go'];
 
-/** Whether this run has it. */
+/** Whether the collector is cached, or this run may build it. */
 export async function hasCollector(): Promise<boolean> {
   if (existsSync(await builtPath(NAME, SOURCE, [...FILES, ...GO_MODULE]))) return true;
   return process.env.QUORUM_NIGHTLY === '1' && (await findProgram('go')) !== undefined;
@@ -24,7 +24,7 @@ export function ensureCollector(log: (line: string) => void): Promise<string> {
   return ensureGoProgram(NAME, SOURCE, FILES, log);
 }
 
-/** An image with the program and nothing else, as the official one. */
+/** Builds an image that contains only the collector, like the official one. */
 export async function collectorImage(log: (line: string) => void): Promise<ImageFile> {
   const program = await ensureCollector(log);
   const tag = basename(dirname(program)).slice(`${NAME}-`.length);
