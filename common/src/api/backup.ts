@@ -19,9 +19,9 @@ import {
   text,
 } from './common.ts';
 import { type KindDefinition, nameRule } from './definition.ts';
+import { customResources } from './kinds.ts';
 import { pod } from './pod.ts';
 import { celQuantity } from './quantity.ts';
-import { QUORUMBACKUPS } from './resources.ts';
 
 /** Selectable backup contents. Chain data is selected by `spec.chainData`, and logs by `spec.logs`. */
 export const BACKUP_CONTENTS = [
@@ -293,7 +293,7 @@ export type QuorumBackupStatus = z.output<typeof quorumBackupStatus>;
 export type QuorumBackup = Resource<'QuorumBackup', QuorumBackupSpec, QuorumBackupStatus>;
 
 export const quorumBackupDefinition: KindDefinition = {
-  resource: QUORUMBACKUPS,
+  resource: customResources.QuorumBackup,
   shortName: 'qb',
   description:
     "A QuorumBackup writes encrypted backups of an organization's keys, databases and audit log to a volume or bucket, once or on a schedule. It verifies each backup with a restore test.",

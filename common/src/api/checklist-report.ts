@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { ObjectMeta } from '../kube/types.ts';
 import { integer, listAtomic, listMap, text } from './common.ts';
 import type { ReportDefinition } from './definition.ts';
-import { CHECKLISTREPORTS } from './resources.ts';
+import { customResources } from './kinds.ts';
 
 /** Possible results of a control. */
 export const VERDICTS = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
@@ -86,7 +86,7 @@ export type ChecklistReportContent = z.output<typeof report>;
 export type ChecklistReport = ChecklistReportContent & { apiVersion: string; kind: string; metadata: ObjectMeta };
 
 export const checklistReportDefinition: ReportDefinition = {
-  resource: CHECKLISTREPORTS,
+  resource: customResources.ChecklistReport,
   shortName: 'qcr',
   description:
     'A ChecklistReport is the security checklist of the Consortium with the same name. It lists each control with its verdicts, the evidence and the age of the evidence. The operator writes it, and it has no settings.',

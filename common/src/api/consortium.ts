@@ -29,7 +29,7 @@ import {
 } from './common.ts';
 import { type KindDefinition, nameRule } from './definition.ts';
 import { geth, networkId } from './geth.ts';
-import { CONSORTIUMS } from './resources.ts';
+import { customResources } from './kinds.ts';
 import { passedTransitionsStay, transitionRecords, transitionRules, transitions } from './transitions.ts';
 
 const SAFE = Number.MAX_SAFE_INTEGER;
@@ -617,7 +617,7 @@ const genesisIsFixed = ['chainId', 'consensus', 'genesis'].map((field) => ({
 }));
 
 export const consortiumDefinition: KindDefinition = {
-  resource: CONSORTIUMS,
+  resource: customResources.Consortium,
   shortName: 'qc',
   description:
     'A Consortium is one GoQuorum network: its genesis, consensus settings, organizations and validators. Each organization hosted in this cluster gets a namespace and a CA.',

@@ -13,10 +13,10 @@ import {
   text,
 } from './common.ts';
 
-/** A file in an image. */
+/** An absolute path in an image. */
 const imagePath = text(256).regex(/^(\/[-a-zA-Z0-9._+]+)+$/);
 
-/** Variables by which the process itself is steered, rather than the module. */
+/** Variables that control the process itself rather than the module. */
 const RESERVED = /^(LD_|NODE_|UV_|PATH$|SOFTHSM2_CONF$)/;
 
 const variableFields = {
@@ -36,7 +36,7 @@ const variable = rules(z.strictObject(variableFields), {
 /** Where `config` is mounted unless `config.mountPath` is set. */
 export const DEFAULT_CONFIG_PATH = '/etc/quorum/hsm-config';
 
-/** Directories of the sidecar image and of our own volumes. /var/run and /var/lock are links into /run. */
+/** Directories of the sidecar image and of the operator's volumes. /var/run and /var/lock are symlinks into /run. */
 const OUR_TREES = [
   'app|bin|sbin|lib|lib64|dev|proc|sys',
   'etc/(quorum|ssl|passwd|group|hosts|hostname|resolv[.]conf|nsswitch[.]conf|ld[.]so[^/]*)',
@@ -47,7 +47,7 @@ const OUR_TREES = [
 const SHADOWS = `^/(${OUR_TREES})(/|$)|^/(etc|run|tmp|usr|usr/local|var|var/lib)$`;
 const DOT_SEGMENT = '/[.][.]?(/|$)';
 
-/** A directory at which a volume is mounted. */
+/** A mount path that hides no files that the signer needs. */
 const mountPath = rules(
   imagePath,
   {
@@ -144,7 +144,7 @@ const apart = (a: string, b: string): boolean => !within(a, b) && !within(b, a);
 const celApart = (a: string, b: string): string =>
   `!(${a} + '/').startsWith(${b} + '/') && !(${b} + '/').startsWith(${a} + '/')`;
 
-/** No directory of a list overlaps another of that list, or the configuration. */
+/** Builds a rule that a list's directories overlap neither each other nor the config mount. */
 function ownDirectories(
   field: string,
   present: string,
@@ -184,7 +184,7 @@ interface SpecWithModule {
   readonly token: { readonly pinSecretRef?: { readonly name: string } | undefined };
 }
 
-/** Rules of the module that need other fields of the HsmSigner's spec. */
+/** Module rules that depend on other fields of the HsmSigner's spec. */
 export const moduleRules: readonly Rule<SpecWithModule>[] = [
   {
     rule: "self.environment == 'Development' || !has(self.module.daemon) || !has(self.module.daemon.image) || self.module.daemon.image.contains('@sha256:')",

@@ -26,14 +26,14 @@ import {
 import { type KindDefinition, nameRule } from './definition.ts';
 import { hsmModule, moduleRules } from './hsm-module.ts';
 import { issuers } from './issuer.ts';
+import { customResources } from './kinds.ts';
 import { pod } from './pod.ts';
 import { policies, policyStatus } from './policies.ts';
 import { doorAccess } from './quorum-node.ts';
-import { HSMSIGNERS } from './resources.ts';
 
 const SAME_TOKEN = 'that token holds the keys. Create a new HsmSigner to use another token';
 
-/** Any printable ASCII: opencryptoki's default label contains `#`. */
+/** Allows any printable ASCII, because opencryptoki's default label contains `#`. */
 const tokenLabelText = text(32).regex(/^[ -~]+$/);
 const tokenSerial = text(16).regex(/^[ -~]+$/);
 
@@ -387,13 +387,12 @@ export const hsmSignerStatus = z.object({
   policies: policyStatus,
 });
 
-/** The signer of an organization. */
 export type HsmSignerSpec = z.output<typeof hsmSignerSpec>;
 export type HsmSignerStatus = z.output<typeof hsmSignerStatus>;
 export type HsmSigner = Resource<'HsmSigner', HsmSignerSpec, HsmSignerStatus>;
 
 export const hsmSignerDefinition: KindDefinition = {
-  resource: HSMSIGNERS,
+  resource: customResources.HsmSigner,
   shortName: 'hsm',
   description:
     "An HsmSigner is an organization's signer: a PKCS#11 module and token, the accounts whose keys the token holds, and who may use them. Nodes that reference it sign in their gateway.",

@@ -1,4 +1,4 @@
-/** The fields of an issuer that say where its public keys come from. */
+/** Issuer fields that select the source of its public keys. */
 import { z } from 'zod';
 import { dataKey, httpsUrl, objectName, type Rule, text } from './common.ts';
 

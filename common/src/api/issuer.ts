@@ -24,7 +24,7 @@ export const issuer = rules(
   },
 );
 
-/** Token issuers, told apart by `iss`. */
+/** Token issuers, keyed by `iss`. */
 export const issuers = listMap(z.array(issuer).max(16), 'issuer')
   .default([])
   .describe("Identity providers whose tokens are accepted: their public keys, and what their users' tokens grant.");

@@ -12,7 +12,7 @@ function withOptions(options: string, manager = 'kubectl-annotate', operation = 
   };
 }
 
-test('an object without annotations gets the marks of both tools', () => {
+test('adds the Argo CD and Flux no-prune annotations to an object without annotations', () => {
   expect(missingMarks({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } }).annotations).toEqual({
     'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
     'kustomize.toolkit.fluxcd.io/prune': 'disabled',
@@ -33,7 +33,7 @@ test.each([
   ['argocd-controller', 'Apply'],
   ['kustomize-controller', 'Apply'],
   ['helm-controller', 'Update'],
-])('sync options that %s owns by %s are left to their source', (manager, operation) => {
+])('does not edit sync options that %s owns through %s', (manager, operation) => {
   expect(missingMarks(withOptions('Prune=false', manager, operation))).toEqual({
     annotations: {},
     leftToSource: ['Delete=false'],

@@ -1,25 +1,34 @@
 import { GROUP } from '../base/names.ts';
 import type { KubeObject } from '../kube/types.ts';
 
-/** Set to an object's own name, it lets the admission policies of `policy-keys.yaml` admit its deletion. */
+/**
+ * Annotation that confirms a deletion. The admission policies in `policy-keys.yaml` require its value to be the
+ * object's name.
+ */
 export const CONFIRM_DELETION = `${GROUP}/confirm-deletion`;
 
 export const ARGO_SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 export const FLUX_PRUNE = 'kustomize.toolkit.fluxcd.io/prune';
 
-/** Both tools read these from the live object, when they prune it and when its Application or Kustomization is deleted. */
+/**
+ * Argo CD and Flux read these from the live object, both when pruning and when its Application or Kustomization is
+ * deleted.
+ */
 export const NO_PRUNE_MARKS = { [ARGO_SYNC_OPTIONS]: 'Prune=false,Delete=false', [FLUX_PRUNE]: 'disabled' } as const;
 
 export interface MissingMarks {
   /** Annotations to write. */
   readonly annotations: Readonly<Record<string, string>>;
-  /** Sync options that are missing from an annotation which another tool applies. They must be added in its source. */
+  /**
+   * Sync options that are missing from an annotation owned by another tool. The user must add them in that tool's
+   * source.
+   */
   readonly leftToSource: readonly string[];
 }
 
 /**
- * What an object lacks of NO_PRUNE_MARKS. Values that the user chose, such as `Prune=confirm`, are kept.
- * @param object without `managedFields`, everything missing is returned in `annotations`
+ * Finds the NO_PRUNE_MARKS that an object lacks. Values that the user chose, such as `Prune=confirm`, are kept.
+ * @param object if it has no `managedFields`, everything missing is returned in `annotations`
  */
 export function missingMarks(object: KubeObject): MissingMarks {
   const present = object.metadata.annotations ?? {};
@@ -39,7 +48,10 @@ interface FieldManager {
   readonly fieldsV1?: { readonly 'f:metadata'?: { readonly 'f:annotations'?: object } };
 }
 
-/** An annotation is a single field. A tool that applies it would report any addition as drift and revert it. */
+/**
+ * Whether another tool owns the sync options. An annotation is a single field, so that tool would revert any addition
+ * as drift.
+ */
 function areSyncOptionsApplied({ metadata }: KubeObject): boolean {
   return ((metadata.managedFields ?? []) as FieldManager[]).some(
     ({ manager = '', operation, fieldsV1 }) =>

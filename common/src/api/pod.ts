@@ -1,4 +1,7 @@
-/** `spec.pod` and the chart's `podDefaults`. What the API server would refuse in a pod is refused here, when it is written. */
+/**
+ * Schema of `spec.pod` and the chart's `podDefaults`. Values that the API server would refuse in a pod are refused
+ * early, when the resource is written.
+ */
 import { z } from 'zod';
 import { integer, listAtomic, listMap, localRef, type Rule, rules, text } from './common.ts';
 
@@ -44,7 +47,7 @@ export const RESERVED_ANNOTATIONS: readonly string[] = [
   'io.cilium.*',
 ];
 
-/** A pattern for RE2 and JavaScript that matches the keys of one of the lists above. */
+/** Builds a pattern for RE2 and JavaScript that matches a list of reserved keys. */
 export function reservedPattern(keys: readonly string[]): string {
   return `^(${keys.map((key) => key.replaceAll('.', '[.]').replaceAll('*', '.*')).join('|')})$`;
 }
@@ -178,7 +181,7 @@ export const podSettings = z.strictObject({
 
 export type PodSettings = z.output<typeof podSettings>;
 
-/** The field `spec.pod`. @param pods which pods it applies to, in words */
+/** Schema of `spec.pod`. @param pods the affected pods, for the field's description */
 export function pod(pods: string): z.ZodOptional<typeof podSettings> {
   return podSettings.optional().describe(`Settings of ${pods}, merged over the Helm value podDefaults.`);
 }

@@ -2,11 +2,11 @@ import { z } from 'zod';
 import { address, dnsLabel, integer, listAtomic, listMap, listSet, NAME_LENGTH, rules, text } from './common.ts';
 
 /**
- * What the users of an organization may have signed. The schema serves the CRD of HsmSigner and, unchanged, the file that the
- * signing sidecars read: what the API server accepted is what they evaluate.
+ * Signing policies. The HsmSigner CRD and the gateways' policy file share this schema, so gateways evaluate exactly
+ * what the API server accepted.
  */
 
-/** Methods that end in a signature. A REST transfer counts as `eth_sendTransaction`. */
+/** Methods that produce a signature. A REST transfer counts as `eth_sendTransaction`. */
 export const SIGNING_METHODS = [
   'eth_sendTransaction',
   'eth_signTransaction',
@@ -15,10 +15,9 @@ export const SIGNING_METHODS = [
   'eth_signTypedData_v4',
 ] as const;
 
-/** In the order of a week. */
 export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
 
-/** Wei below 2^256, decimal. 78 digits hold it; what is above cannot be sent anyway. */
+/** An amount of wei as a decimal string. 78 digits hold any value below 2^256. */
 const wei = rules(text(78), {
   rule: "self.matches('^(0|[1-9][0-9]*)$')",
   message:
@@ -26,7 +25,10 @@ const wei = rules(text(78), {
   check: (self) => /^(0|[1-9][0-9]*)$/.test(self),
 });
 
-/** Types of the ABI: of `uint` another selector than that of `uint256` would be computed. Tuples need the selector itself. */
+/**
+ * Canonical ABI types only: `uint` would hash to a different selector than `uint256`. Functions with tuples must be
+ * given by selector.
+ */
 const type = '(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\\[[0-9]*\\])*';
 const SELECTOR = `^(0x([0-9a-f]{8})?|[a-zA-Z_$][a-zA-Z0-9_$]*\\((${type}(,${type})*)?\\))$`;
 
@@ -181,7 +183,7 @@ export const policies = listMap(z.array(policy).max(32), 'name')
     'Signing policies. Every user of the organization may use an account that no policy names. Once a policy names the account or `*`, a request is refused unless a policy allows it.',
   );
 
-/** In status: what the doors go by. */
+/** Status field that shows which policies each gateway enforces. */
 export const policyStatus = z
   .object({
     hash: text(64).describe('SHA-256 of the policies in spec, hex.'),

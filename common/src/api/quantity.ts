@@ -3,7 +3,7 @@ import { z } from 'zod';
 const FORM = /^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$/;
 const MAX_LENGTH = 24;
 
-/** Shown by the API server for a number with a fraction. */
+/** Hint that the API server shows for a fractional number. */
 export const FRACTION_HINT = 'a fraction must be quoted or have a unit: write "0.5" or 500m';
 
 /**
@@ -26,7 +26,10 @@ export const quantity = z
     allOf: [{ anyOf: [{ enum: [FRACTION_HINT] }, { multipleOf: 1 }] }],
   });
 
-/** CEL for the value of a quantity field. It avoids `string()`, whose result has no bound in the cost estimate. */
+/**
+ * Builds the CEL expression for a quantity field's value. Avoids `string()`, whose result is unbounded in the cost
+ * estimate.
+ */
 export function celQuantity(field: string): string {
   return `(type(${field}) == string ? quantity(${field}) : quantity('0').add(int(${field})))`;
 }

@@ -27,8 +27,8 @@ import {
 import { type KindDefinition, nameRule } from './definition.ts';
 import { exposure } from './exposure.ts';
 import { issuers } from './issuer.ts';
+import { customResources } from './kinds.ts';
 import { pod } from './pod.ts';
-import { QUORUMNODES } from './resources.ts';
 
 const client = z.strictObject({
   namespace: dnsLabel().describe('Namespace of the pods.'),
@@ -60,7 +60,7 @@ const limits = z
   .prefault({})
   .describe('Rate and size limits of the gateway.');
 
-/** Who reaches a door, and how much it answers. */
+/** Fields for a gateway's allowed clients, CORS origins and limits. */
 export const doorAccess = {
   clients: listAtomic(z.array(client).max(64))
     .default([])
@@ -93,8 +93,8 @@ const rpc = z
   .describe('Access control and limits for JSON-RPC.');
 
 /**
- * Flags that weaken the node or that the operator sets itself. By family, so that a flag of a later release
- * (`--http.something`) is refused as well.
+ * Flags that weaken the node or that the operator sets itself. Matched by family, so that a flag from a later release
+ * (`--http.something`) is refused too.
  */
 const REFUSED_FLAGS =
   '^--(unlock|password|keystore|allow-insecure|personal|signer|usb|nousb|pcsc|plugins|account-plugin|raft|http|ws|rpc|graphql|ipc|noipc|authrpc|js|exec|preload|dev|config|datadir|nodekey|bootnodes|nodiscover|discovery|v5disc|netrestrict|nat|port|mine|miner|istanbul|permissioned|ptm|qlight|multitenancy|revertreason|immutabilitythreshold|emitcheckpoints|privacymarker|metrics|pprof|verbosity|vmodule|log|networkid|gcmode|syncmode|override|vm|allow)';
@@ -312,13 +312,12 @@ export const quorumNodeStatus = z.object({
     .describe('The last shutdown of geth.'),
 });
 
-/** One GoQuorum node. */
 export type QuorumNodeSpec = z.output<typeof quorumNodeSpec>;
 export type QuorumNodeStatus = z.output<typeof quorumNodeStatus>;
 export type QuorumNode = Resource<'QuorumNode', QuorumNodeSpec, QuorumNodeStatus>;
 
 export const quorumNodeDefinition: KindDefinition = {
-  resource: QUORUMNODES,
+  resource: customResources.QuorumNode,
   shortName: 'qn',
   description:
     'A QuorumNode is one GoQuorum node, either a validator or a member. Clients reach it only through its gateway, which terminates TLS, checks tokens and enforces limits. The gateway also signs if the node references an HsmSigner.',

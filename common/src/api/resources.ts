@@ -1,45 +1,15 @@
-import { GROUP, VERSION } from '../base/names.ts';
 import type { ResourceType } from '../kube/types.ts';
+import type { QuorumBackup } from './backup.ts';
+import type { ChecklistReport } from './checklist-report.ts';
+import type { Consortium } from './consortium.ts';
+import type { HsmSigner } from './hsm-signer.ts';
+import { customResources } from './kinds.ts';
+import type { QuorumNode } from './quorum-node.ts';
+import type { TesseraNode } from './tessera-node.ts';
 
-export const CONSORTIUMS: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'consortiums',
-  kind: 'Consortium',
-  namespaced: false,
-};
-export const QUORUMNODES: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'quorumnodes',
-  kind: 'QuorumNode',
-  namespaced: true,
-};
-export const TESSERANODES: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'tesseranodes',
-  kind: 'TesseraNode',
-  namespaced: true,
-};
-export const HSMSIGNERS: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'hsmsigners',
-  kind: 'HsmSigner',
-  namespaced: true,
-};
-export const CHECKLISTREPORTS: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'checklistreports',
-  kind: 'ChecklistReport',
-  namespaced: false,
-};
-export const QUORUMBACKUPS: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'quorumbackups',
-  kind: 'QuorumBackup',
-  namespaced: true,
-};
+export const QUORUMBACKUPS: ResourceType<QuorumBackup> = customResources.QuorumBackup;
+export const CHECKLISTREPORTS: ResourceType<ChecklistReport> = customResources.ChecklistReport;
+export const CONSORTIUMS: ResourceType<Consortium> = customResources.Consortium;
+export const HSMSIGNERS: ResourceType<HsmSigner> = customResources.HsmSigner;
+export const QUORUMNODES: ResourceType<QuorumNode> = customResources.QuorumNode;
+export const TESSERANODES: ResourceType<TesseraNode> = customResources.TesseraNode;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** A node of a Kubernetes structural schema. Only these keywords exist; anything else zod might emit is an error. */
+/** A node of a Kubernetes structural schema. Any other keyword that zod emits is an error. */
 export interface StructuralSchema {
   description?: string;
   /** Absent with `x-kubernetes-int-or-string`. */
@@ -27,7 +27,7 @@ export interface StructuralSchema {
   'x-kubernetes-validations'?: { rule: string; message: string; reason?: string; optionalOldSelf?: true }[];
 }
 
-/** Allowed keywords, in the order in which they are written. */
+/** Allowed keywords, in output order. */
 const KEYWORDS = [
   'description',
   'type',
@@ -58,8 +58,8 @@ const FORMATS = new Set(['int32', 'int64', 'date-time']);
 type Json = Record<string, unknown>;
 
 /**
- * Turns a zod schema into a structural schema as a user writes it (defaulted fields are optional).
- * @throws Error naming the path of a keyword, a missing bound or a format that a CRD cannot have.
+ * Converts a zod schema's input type to a structural schema, so fields with defaults are optional.
+ * @throws Error naming the path of an unsupported keyword or format, or of a missing bound
  */
 export function structuralSchema(schema: z.ZodType, path: string): StructuralSchema {
   const json = z.toJSONSchema(schema, {
@@ -99,7 +99,9 @@ function convertKeyword(keyword: string, value: unknown, path: string): unknown 
   return value;
 }
 
-/** The API server prunes or refuses unknown fields by itself, and keys of a map are always strings. */
+/**
+ * Drops redundant keywords: the API server itself prunes or refuses unknown fields, and map keys are always strings.
+ */
 function withoutZodOnlyKeywords(source: Json): Json {
   const { $schema: _schema, ...node } = source;
   if (node['x-kubernetes-int-or-string'] === true) delete node.anyOf;
@@ -111,7 +113,7 @@ function withoutZodOnlyKeywords(source: Json): Json {
   return node;
 }
 
-/** Without bounds on every level the API server's cost estimate of CEL rules has no end. */
+/** Every level needs bounds, or the API server's cost estimate for CEL rules is unlimited. */
 function assertBounded(node: Json, path: string): void {
   const missing = (keyword: string) => new Error(`${path}: a ${node.type} must have ${keyword}`);
   if (node['x-kubernetes-int-or-string'] === true && node.maxLength !== undefined) return;

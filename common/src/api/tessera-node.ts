@@ -27,8 +27,8 @@ import {
 } from './common.ts';
 import { type KindDefinition, nameRule } from './definition.ts';
 import { exposure } from './exposure.ts';
+import { customResources } from './kinds.ts';
 import { pod } from './pod.ts';
-import { TESSERANODES } from './resources.ts';
 import { vault, vaultIsOpenToAll } from './tessera-vault.ts';
 
 const sources = ['secretRef', 'hsmSealed', 'vault'] as const;
@@ -196,10 +196,10 @@ export const tesseraNodeSpec = rules(
   },
 );
 
-/** Keys of one transaction manager, all that rotation made included. */
+/** Maximum number of keys of one TesseraNode, including rotated keys. */
 export const MAX_KEYS = 32;
 
-/** An option of the running JVM. */
+/** State of a boolean option of the running JVM. */
 const said = z.enum(['on', 'off', 'unsaid']);
 
 const keyStatus = z.object({
@@ -284,13 +284,12 @@ export const tesseraNodeStatus = z.object({
     .describe('The state before the latest image change. It shows whether a failure came with the new images.'),
 });
 
-/** One Tessera transaction manager. */
 export type TesseraNodeSpec = z.output<typeof tesseraNodeSpec>;
 export type TesseraNodeStatus = z.output<typeof tesseraNodeStatus>;
 export type TesseraNode = Resource<'TesseraNode', TesseraNodeSpec, TesseraNodeStatus>;
 
 export const tesseraNodeDefinition: KindDefinition = {
-  resource: TESSERANODES,
+  resource: customResources.TesseraNode,
   shortName: 'tn',
   description:
     'A TesseraNode is one Tessera private transaction manager with its keys and database. It has its own pods and NetworkPolicies.',

@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { dataKey, httpsUrl, integer, isOpenToAll, localRef, objectName, rules, serverRanges, text } from './common.ts';
 
-/** A key that is kept in a vault, which Tessera itself asks at its start: the three that it knows. */
+/** Schemas of keys in the three vaults that Tessera supports. Tessera reads these keys itself at startup. */
 
 const path = text(128).regex(/^[-a-zA-Z0-9_/]+$/);
-/** What Tessera itself takes, which ends at its start with anything else. */
+/** ID formats that Tessera accepts. It exits at startup on any other. */
 const azureId = text(127).regex(/^[-a-zA-Z0-9]+$/);
 const azureVersion = text(32, 32).regex(/^[a-zA-Z0-9]+$/);
 const awsId = text(512).regex(/^[-a-zA-Z0-9_/+=.@]+$/);
@@ -84,7 +84,7 @@ export const vault = rules(
 
 export type VaultKey = z.output<typeof vault>;
 
-/** Where a vault is, and the secret in it that is the key: one text that differs as soon as anything of it does. */
+/** Returns the vault's URL and the name of the secret that holds the private key. */
 export function vaultPlace({ hashicorp, azure, aws }: VaultKey): { readonly url: string; readonly secret: string } {
   if (hashicorp) return { url: hashicorp.url, secret: `${hashicorp.secretEngine}/${hashicorp.secretName}` };
   const other = azure
@@ -94,7 +94,7 @@ export function vaultPlace({ hashicorp, azure, aws }: VaultKey): { readonly url:
   return other;
 }
 
-/** The same for a person, with what Tessera logs in by. */
+/** Describes the key's location and login for use in messages. */
 export function vaultAddress(vault: VaultKey): string {
   const { url, secret } = vaultPlace(vault);
   const { hashicorp, azure, aws } = vault;
@@ -103,7 +103,7 @@ export function vaultAddress(vault: VaultKey): string {
   return `${secret} at ${url}, ${login}credentials of Secret ${credentials}`;
 }
 
-/** Whether a policy could only name every address for it. */
+/** Whether a NetworkPolicy would have to allow every address to reach the vault. */
 export function vaultIsOpenToAll({ hashicorp, azure, aws, cidrs }: VaultKey): boolean {
   const url = hashicorp?.url ?? azure?.url ?? aws?.endpoint;
   return url !== undefined && isOpenToAll(url, cidrs);

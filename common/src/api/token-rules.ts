@@ -1,6 +1,7 @@
 /**
- * How an issuer's tokens become a user with scopes and roles. The same fields are in the CRDs and in the gateway's configuration.
- * None has a schema default, so an issuer that sets none renders a configuration that older gateways accept.
+ * Rules that map an issuer's tokens to a user with scopes and roles. The CRDs and the gateway's configuration share
+ * these fields. None has a schema default, so an issuer that sets none renders a configuration that older gateways
+ * accept.
  */
 import { z } from 'zod';
 import { listAtomic, listSet, rules, text } from './common.ts';
@@ -34,7 +35,7 @@ const claims = z
     'Names of the claims to read. Write a name as it is (`cognito:groups`, `https://example.com/roles`), and join nested names with dots (`realm_access.roles`, `kubernetes.io.namespace`).',
   );
 
-/** The scopes that a gateway knows, so that a typing error is refused instead of granting nothing. */
+/** Scopes are validated, so that a typo is refused instead of silently granting nothing. */
 const MODULE = '(\\*|[a-zA-Z][a-zA-Z0-9]*)';
 const METHOD = '(\\*|[a-zA-Z][a-zA-Z0-9_]*)';
 const grantedScope = text(128).regex(
@@ -82,7 +83,7 @@ export const tokenRuleFields = {
 
 export type TokenRules = z.output<z.ZodObject<typeof tokenRuleFields>>;
 
-/** The token rules that are set in an issuer, without its other fields. */
+/** Picks the token rule fields that an issuer sets. */
 export function tokenRulesOf(issuer: TokenRules): TokenRules {
   return Object.fromEntries(
     Object.entries(issuer).filter(([field, value]) => Object.hasOwn(tokenRuleFields, field) && value !== undefined),

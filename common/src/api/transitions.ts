@@ -12,7 +12,9 @@ import {
 
 const SAFE = Number.MAX_SAFE_INTEGER;
 
-/** What holds from a block on. Of the settings that GoQuorum 24.4.1 takes, those under which networks were tried. */
+/**
+ * Settings that take effect at a block. Includes only the GoQuorum 24.4.1 settings that have been tested on networks.
+ */
 const settings = {
   block: integer(1, SAFE).describe(
     'First block that the settings apply to. It must be far enough ahead for a rollout to finish.',
@@ -91,7 +93,7 @@ interface Declaring {
   readonly organizations: readonly { readonly name: string; readonly hosted: boolean }[];
 }
 
-/** Rules of a Consortium's spec about its transitions. */
+/** Transition rules that depend on other fields of the Consortium's spec. */
 export const transitionRules: Rule<Declaring>[] = [
   {
     rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)",
@@ -132,7 +134,10 @@ const kept = [
 const same =
   'has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)';
 
-/** Rule over the whole Consortium: what the chain has passed is history. Writes of the status, which leave the spec alone, are not held up. */
+/**
+ * Rule on the whole Consortium that makes passed transitions immutable. Status writes leave the spec unchanged and are
+ * never blocked.
+ */
 export const passedTransitionsStay = {
   rule: `(${same}) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, ${kept})))`,
   message:

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { sortedJson } from './canonical-json.ts';
 
-it('is JSON that says the same, whatever is in it', () => {
+it('sortedJson parses back to the same value as JSON.stringify', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       expect(JSON.parse(sortedJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
@@ -10,7 +10,7 @@ it('is JSON that says the same, whatever is in it', () => {
   );
 });
 
-it('is equal for equal values, whatever the order of their keys', () => {
+it('sortedJson does not depend on the order of keys', () => {
   const reversed = (value: unknown): unknown =>
     Array.isArray(value)
       ? value.map(reversed)
@@ -37,6 +37,6 @@ it.each([
   [{}, '{}'],
   [['', ''], '["",""]'],
   [undefined, 'null'],
-])('of %j is %s', (value, text) => {
+])('sortedJson of %j is %s', (value, text) => {
   expect(sortedJson(value)).toBe(text);
 });

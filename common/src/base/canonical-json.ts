@@ -2,20 +2,26 @@
 const PLAIN = /^[ !#-[\]-~]*$/;
 
 /**
- * One text for one value, as in RFC 8785: keys sorted by UTF-16 code units, no white space, undefined members left out.
- * Stored hashes and signatures are taken over this text, so it must never change.
- * @throws Error for a number that is not a safe integer, which could be written in more than one way
+ * Serializes a value canonically, as in RFC 8785: keys sorted by UTF-16 code units, no whitespace, undefined members
+ * omitted. Stored hashes and signatures cover this text, so it must never change.
+ * @throws Error for a number that is not a safe integer, which has more than one representation
  */
 export function canonicalJson(value: unknown): string {
   return write(value, true);
 }
 
-/** The text of `canonicalJson` for anything that JSON.stringify takes: Kubernetes objects and genesis files may hold fractions. */
+/**
+ * Like `canonicalJson`, but accepts anything that JSON.stringify does. Kubernetes objects and genesis files may contain
+ * fractions.
+ */
 export function sortedJson(value: unknown): string {
   return write(value, false);
 }
 
-/** A replacer would make JSON.stringify ten times slower, and this runs for every audit entry and every reconciled object. */
+/**
+ * Hand-written because a replacer makes JSON.stringify ten times slower, and this runs for every audit entry and
+ * reconciled object.
+ */
 function write(value: unknown, exact: boolean): string {
   if (typeof value === 'string') return quoted(value);
   if (typeof value !== 'object' || value === null) {

@@ -1,9 +1,12 @@
-/** Tells WebSocket handshakes from requests that offer another protocol, such as `Upgrade: h2c` from Java's HttpClient and `curl --http2`. */
+/**
+ * Distinguishes WebSocket handshakes from requests that offer another protocol, such as `Upgrade: h2c` from Java's
+ * HttpClient and `curl --http2`.
+ */
 import { IncomingMessage } from 'node:http';
 
 const offered = new WeakSet<IncomingMessage>();
 
-/** True for a request that an HTTP server passes to its `upgrade` listener as a WebSocket handshake. */
+/** Whether the HTTP server passes this request to its `upgrade` listener as a WebSocket handshake. */
 export function isWebSocketHandshake(request: IncomingMessage): boolean {
   return (request as { upgrade?: boolean }).upgrade !== false && namesWebSocket(request);
 }
@@ -13,8 +16,9 @@ function namesWebSocket({ headers }: IncomingMessage): boolean {
 }
 
 /**
- * The `IncomingMessage` option of a server that has an `upgrade` listener. The server then ignores offers of other protocols than
- * WebSocket and answers in HTTP/1.1 (RFC 9110, section 7.8). Node.js 20, which the CLI supports, has no `shouldUpgradeCallback`.
+ * `IncomingMessage` class for a server with an `upgrade` listener. The server then ignores offers of protocols other
+ * than WebSocket and responds in HTTP/1.1 (RFC 9110, section 7.8). Node.js 20, which the CLI supports, has no
+ * `shouldUpgradeCallback`.
  */
 export class WebSocketOnlyRequest extends IncomingMessage {
   get upgrade(): boolean {

@@ -9,7 +9,7 @@ describe('memoize', () => {
     expect(seen).toEqual(['ab', 'abc']);
   });
 
-  it('remembers undefined, and does not remember failures', () => {
+  it('caches undefined, but not exceptions', () => {
     let calls = 0;
     const nothing = memoize(() => void calls++);
     nothing('a');
@@ -24,7 +24,7 @@ describe('memoize', () => {
     expect(calls).toBe(3);
   });
 
-  it('forgets the oldest beyond the limit', () => {
+  it('evicts the oldest result when the limit is exceeded', () => {
     const seen: string[] = [];
     const echo = memoize((text) => seen.push(text), 2);
     for (const text of ['a', 'b', 'c', 'b', 'a']) echo(text);
@@ -32,7 +32,7 @@ describe('memoize', () => {
   });
 });
 
-it('takes what is known already', () => {
+it('returns a seeded result without computing it', () => {
   let computed = 0;
   const length = memoize((text) => {
     computed += 1;

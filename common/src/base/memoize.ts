@@ -2,13 +2,13 @@ import { hash } from 'node:crypto';
 
 export interface Memoized<T> {
   (text: string): T;
-  /** Takes a result that is known already, so that it need not be computed. */
+  /** Caches a result that the caller already has. */
   know(text: string, result: T): void;
 }
 
 /**
- * Remembers the results of a pure function of a text, the latest `limit` of them. Only a hash of the text is kept, so that
- * a key does not live on in memory. What throws is computed again each time. Callers must not change a result.
+ * Caches the latest `limit` results of a pure function of a string. Only a hash of the string is kept, so that private
+ * keys do not stay in memory. Exceptions are not cached. Callers must not modify a result.
  */
 export function memoize<T>(compute: (text: string) => T, limit = 10_000): Memoized<T> {
   const results = new Map<string, T>();

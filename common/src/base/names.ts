@@ -1,4 +1,4 @@
-/** Names that several parts rely on: labels, user ids, ports, object names. Changing one is a migration, so it needs an ADR. */
+/** Shared labels, user IDs, ports and object names. Changing one requires a migration and an ADR. */
 
 export const GROUP = 'quorum-operator.io';
 export const VERSION = 'v1alpha1';
@@ -12,7 +12,7 @@ export const labels = {
   instance: 'app.kubernetes.io/instance',
   consortium: `${GROUP}/consortium`,
   organization: `${GROUP}/organization`,
-  /** Of a namespace: that of its Consortium, by which admission policies ask for digests. */
+  /** Namespace label with the Consortium's environment. Admission policies use it to require image digests. */
   environment: `${GROUP}/environment`,
   component: `${GROUP}/component`,
   role: `${GROUP}/role`,
@@ -21,7 +21,7 @@ export const labels = {
 
 export const MANAGED_BY = 'quorum-operator';
 
-/** One user id (and equal group id) a container, so that neighbours in a pod cannot read each other's memory. */
+/** Each container has its own uid and matching gid, so that containers in a pod cannot read each other's memory. */
 export const uids = {
   operator: 10000,
   geth: 10001,
@@ -47,10 +47,12 @@ export const ports = {
   postgres: 5432,
 } as const;
 
-/** The named ClusterRole that a RoleBinding in each organization's namespace refers to. */
+/** ClusterRole that the RoleBinding in each organization's namespace refers to. */
 export const ORGANIZATION_CLUSTER_ROLE = 'quorum-operator-organization';
 
-/** Namespace of an organization's transaction managers, where they have one of their own. @param namespace the organization's */
+/**
+ * Returns the name of an organization's separate Tessera namespace. @param namespace the organization's main namespace
+ */
 export function segmentNamespace(namespace: string): string {
   return `${namespace}-tessera`;
 }
@@ -67,7 +69,10 @@ export const objectNames = {
   peerService: (node: string) => `${node}-p2p`,
   externalPeerService: (node: string) => `${node}-p2p-external`,
   tls: (name: string) => `${name}-tls`,
-  /** @param hash of the transaction manager, where it is not the one that the node began with. Admission knows certificates by the end of their names. */
+  /**
+   * @param hash identifies the TesseraNode if it is not the node's original one. It goes before `-tls`, because
+   * admission policies recognize certificate Secrets by that suffix.
+   */
   ptmTls: (node: string, hash?: string) => (hash ? `${node}-ptm-${hash}-tls` : `${node}-ptm-tls`),
   peers: (node: string) => `${node}-peers`,
   doors: (signer: string) => `${signer}-doors`,
@@ -79,18 +84,18 @@ export const objectNames = {
   postgres: (signer: string) => `${signer}-postgres`,
   postgresTls: (signer: string) => `${signer}-postgres-tls`,
   databaseTls: (signer: string) => `${signer}-database-tls`,
-  /** Admission keeps application pods from Secrets whose names end in `-keys`. */
+  /** Admission policies keep application pods from mounting Secrets whose names end in `-keys`. */
   fingerprintKey: (signer: string) => `${signer}-fingerprint-keys`,
 } as const;
 
-/** Audience that every token of an organization's users must carry. */
+/** Returns the default audience that the JWTs of an organization's users must carry. */
 export function audience(consortium: string, organization: string): string {
   return `quorum-operator:${consortium}:${organization}`;
 }
 
 export type CertificateRole = 'node' | 'tessera' | 'signer' | 'postgres' | 'operator' | 'monitoring' | 'backup';
 
-/** URI SAN by which a client certificate is mapped to what it may do. */
+/** Builds the URI SAN that determines a client certificate's permissions. */
 export function certificateUri(consortium: string, organization: string, role: CertificateRole, name: string): string {
   return `quorum-operator://${consortium}/${organization}/${role}/${name}`;
 }

@@ -15,7 +15,7 @@ export const destinationSchema = z.discriminatedUnion('kind', [
       folder: name,
       region: name,
       virtualHosted: z.boolean().optional(),
-      /** Folder with files accessKeyId, secretAccessKey and perhaps sessionToken. */
+      /** Directory with the files accessKeyId, secretAccessKey and optionally sessionToken. */
       credentialsDirectory: file.optional(),
       webIdentity: z
         .strictObject({
@@ -33,14 +33,14 @@ export const destinationSchema = z.discriminatedUnion('kind', [
     ),
 ]);
 
-/** STS of Amazon S3 is a regional service. S3-compatible servers answer STS requests at their own address. */
+/** Amazon S3 uses the regional STS endpoint. S3-compatible servers serve STS at their own address. */
 export function defaultStsEndpoint(s3Endpoint: string, region: string): string {
   const { hostname, origin } = new URL(s3Endpoint);
   const domain = /\.(amazonaws\.com(?:\.cn)?)$/.exec(hostname)?.[1];
   return domain === undefined ? origin : `https://sts.${region}.${domain}`;
 }
 
-/** What the backup Job does; it names files, never what is in them. */
+/** Configuration of the backup Job. It contains file paths, never secret content. */
 export const backupConfigSchema = z.strictObject({
   name,
   /** RFC 3339. */
@@ -48,7 +48,7 @@ export const backupConfigSchema = z.strictObject({
   backup: z.strictObject({ namespace: name, name }),
   consortium: name,
   organization: name,
-  /** SHA-256 of the genesis.json of the network, hex: another one may have had its name. */
+  /** SHA-256 of the network's genesis.json, hex. Distinguishes networks that have had the same name. */
   network: name.optional(),
   recipients: z.array(z.string().startsWith('age1')).min(1),
   restoreTest: z.boolean(),
@@ -56,7 +56,7 @@ export const backupConfigSchema = z.strictObject({
   destination: destinationSchema,
   /** Names of earlier backups, for credentials that may not list the bucket. */
   known: z.array(name).optional(),
-  /** Mounted Secrets and ConfigMaps, each with what its manifest is besides data. */
+  /** Mounted Secrets and ConfigMaps, each with its manifest without the data. */
   objects: z.array(
     z.strictObject({
       content: name,
@@ -68,23 +68,23 @@ export const backupConfigSchema = z.strictObject({
       }),
     }),
   ),
-  /** Custom resources as they are declared. */
+  /** File with the custom resources as declared. */
   resourcesFile: file,
-  /** Signers, read by any of their doors: the database (ledger tables apart) and the audit log. */
+  /** Signers whose database (without ledger tables) and audit log are read through any of their gateways. */
   signers: z.array(
     z.strictObject({
       name,
       url: z.url({ protocol: /^https$/ }),
-      /** That the door's certificate must carry. */
+      /** Name that the gateway's certificate must have. */
       serverName: name,
       tls,
-      /** 0x04…, of all keys that may have signed checkpoints. */
+      /** All keys that may have signed checkpoints, as hex with 0x04. */
       publicKeys: z.array(z.string()),
       database: z.boolean(),
       audit: z.boolean(),
     }),
   ),
-  /** Databases of transaction managers. */
+  /** Tessera's Postgres databases. */
   databases: z.array(
     z.strictObject({
       name,
@@ -98,44 +98,46 @@ export const backupConfigSchema = z.strictObject({
       passwordFile: file.optional(),
     }),
   ),
-  /** Transaction managers with an embedded database, read by their companions. */
+  /** TesseraNodes with an embedded database, which is read through the Tessera sidecar. */
   embedded: z.array(z.strictObject({ name, url: z.url({ protocol: /^https$/ }), serverName: name, tls })).default([]),
   logsDirectory: file.optional(),
-  /** VolumeSnapshot with chain data, and what a trial of it has shown, in the words of the backup's contents. */
+  /**
+   * VolumeSnapshot with chain data. `shown` is the result of its restore test, as an entry for the backup's contents.
+   */
   snapshot: z
     .strictObject({
       name,
       node: name,
       shown: name.optional(),
-      /** Why nobody has opened it, although restores are tried. */
+      /** Reason why the snapshot was not tested although restore tests are enabled. */
       unopened: name.optional(),
     })
     .optional(),
-  /** Chain data of a node that is stopped: geth's data directory, and a block that it had. */
+  /** Cold copy of a stopped node: geth's data directory, and a block that the node had. */
   chain: z
     .strictObject({
       directory: file,
       node: name,
       block: z.int().min(0),
-      /** Where the trial unpacks it for geth, and finds what geth said. */
+      /** Directory where the restore test unpacks the data for geth and reads geth's output. */
       trialDirectory: file,
     })
     .optional(),
-  /** What the proof compares with: public halves, as the network knows them. */
+  /** Public keys, addresses and hashes from the live network, which the restore test compares with the backup. */
   expected: z.strictObject({
     nodeKeys: z.array(z.strictObject({ secret: name, address: name.optional(), enodeId: name.optional() })),
-    /** Base64. */
+    /** Public keys are base64. */
     tesseraKeys: z.array(z.strictObject({ secret: name, publicKey: name })),
-    /** SHA-256 of genesis.json, hex, or its beginning. */
+    /** SHA-256 of genesis.json as hex, or a prefix of it. */
     genesis: z.array(z.strictObject({ configMap: name, sha256: name })),
-    /** Accounts that a token has. */
+    /** Account addresses of each HSM token. */
     tokens: z.array(z.strictObject({ secret: name, addresses: z.array(name) })),
   }),
-  /** For the encrypted archive; on a disk. */
+  /** Disk directory for the encrypted archive. */
   spoolDirectory: file,
-  /** For the databases of the restore test, in the clear: in memory. */
+  /** Memory directory for the restore test's unencrypted databases. */
   scratchDirectory: file,
-  /** For the identity of the restore test; in memory, and read by this pod alone. */
+  /** Memory directory for the restore test's age identity. Only this pod can read it. */
   proofDirectory: file,
 });
 export type BackupConfig = z.output<typeof backupConfigSchema>;

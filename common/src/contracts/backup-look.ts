@@ -2,17 +2,17 @@ export interface StoredBackup {
   readonly name: string;
   /** RFC 3339. */
   readonly time: string;
-  /** All of it was restored in a trial. */
+  /** Whether a restore test covered all of the contents. */
   readonly verified: boolean;
   readonly contents: readonly string[];
 }
 
 export interface StoreFindings {
-  /** The newest that a trial has restored, or for which none is made; while there is none of these, the newest. */
+  /** The newest backup that passed a restore test or needs none. If there is no such backup, the newest one. */
   readonly newest?: StoredBackup;
-  /** Names of newer ones that lack a file, or have one of another size than was written. */
+  /** Names of newer backups with a missing file or a file of the wrong size. */
   readonly damaged: readonly string[];
 }
 
-/** What a look says when it ends. */
+/** Termination message of the Job that checks the backup destination. */
 export type LastLook = StoreFindings | { readonly error: string };

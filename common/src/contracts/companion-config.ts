@@ -3,11 +3,11 @@ import { z } from 'zod';
 
 const file = z.string().startsWith('/');
 const port = z.int().min(0).max(65535);
-/** Without a host Node.js listens on IPv6 and IPv4, or on IPv4 alone where the kernel has no IPv6. */
+/** Without a host, Node.js listens on IPv6 and IPv4, or only on IPv4 if the kernel has no IPv6. */
 const listener = (defaultPort: number) =>
   z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
 
-/** `companion.json`, written by the operator for the container that stands beside Tessera. */
+/** Schema of `companion.json`, which the operator writes for the Tessera sidecar. */
 export const companionConfigSchema = z.strictObject({
   node: z.strictObject({
     name: z.string().min(1),
@@ -19,10 +19,10 @@ export const companionConfigSchema = z.strictObject({
   tls: z.strictObject({ certFile: file, keyFile: file, organizationCaFile: file, operatorCaFile: file }),
   tessera: z
     .strictObject({
-      /** Unix socket of its third-party server. */
+      /** Unix socket of Tessera's third-party server. */
       thirdParty: file.default('/run/third-party/tessera.sock'),
       p2p: z.url({ protocol: /^https$/ }).default('https://127.0.0.1:9000'),
-      /** Public keys, base64, that it should answer for: without each of them the pod is not ready. */
+      /** Base64 public keys that Tessera must serve for the pod to be ready. */
       publicKeys: z.array(z.string()).default([]),
     })
     .prefault({}),
@@ -38,15 +38,21 @@ export const companionConfigSchema = z.strictObject({
       forgottenKeys: z.array(z.string()),
     })
     .optional(),
-  /** Folder of the embedded database, for backups. Absent: the database is elsewhere. */
+  /** Directory of the embedded database, for backups. Absent with an external database. */
   databaseDirectory: file.optional(),
-  /** The Postgres server that Tessera uses, and as whom: whether it lets in who shows no certificate is tried. Absent: it uses none. */
+  /**
+   * Tessera's Postgres server and user. The sidecar probes whether the server admits a client without a certificate.
+   * Absent without Postgres.
+   */
   database: z
     .strictObject({ host: z.string().min(1), port, name: z.string().min(1), user: z.string().min(1) })
     .optional(),
-  /** The other transaction managers, by the names that status tells of them. Absent: those that ours knows of, by host name. */
+  /**
+   * The other Tessera nodes, with the names to use in status. If absent, the peers that Tessera knows are listed by
+   * host name.
+   */
   peers: z.array(z.strictObject({ name: z.string().min(1), url: z.url({ protocol: /^https$/ }) })).optional(),
-  /** Authorities that vouch for peers, PEM, read again at each look. Absent: whose certificate a peer shows is not looked at. */
+  /** PEM files with the peers' CAs, read again at each check. If absent, peer certificates are not verified. */
   membersCaFiles: z.array(file).optional(),
   evidence: z
     .strictObject({
@@ -58,7 +64,7 @@ export const companionConfigSchema = z.strictObject({
 });
 
 export type CompanionConfig = z.infer<typeof companionConfigSchema>;
-/** What companion.json may look like: everything with a default is optional. */
+/** Content of companion.json before defaults are applied. */
 export type CompanionConfigInput = z.input<typeof companionConfigSchema>;
 
 /** @throws Error naming each field that is missing or malformed */

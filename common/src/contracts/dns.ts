@@ -1,6 +1,6 @@
-/** What a pod reports about its DNS servers. */
+/** A pod's report on its DNS servers. */
 export interface DnsStatus {
-  /** At least one server answered a query. */
+  /** Whether at least one server responded to a query. */
   readonly reachable: boolean;
   /** The name servers of the pod's resolv.conf. */
   readonly servers: readonly string[];
@@ -8,12 +8,12 @@ export interface DnsStatus {
 
 const UNREACHABLE = 'gets no answer from DNS';
 
-/** The message for a pod whose queries get no answer. It is also written as a termination message. */
+/** Formats the message for a pod whose DNS queries get no response. Also used as a termination message. */
 export function dnsFailure(pod: string, servers: readonly string[]): string {
   return `Pod ${pod} ${UNREACHABLE} (${servers.join(', ')}), so it cannot resolve names. If the cluster's DNS is running, allow it with the Helm value networkPolicy.dns`;
 }
 
-/** The part of a termination message that `dnsFailure` wrote, if any. */
+/** Extracts the `dnsFailure` text from a termination message, if present. */
 export function dnsFailureIn(message: string): string | undefined {
   return new RegExp(`Pod \\S+ ${UNREACHABLE} .*networkPolicy\\.dns`).exec(message)?.[0];
 }

@@ -1,6 +1,6 @@
 /**
- * The configuration of the door (`door.json`), written by the operator into an immutable Secret and read once at start.
- * The operator's builders import the type, and validate what they build against the schema in their tests.
+ * The gateway's configuration (`door.json`). The operator writes it to an immutable Secret, and the gateway reads it
+ * once at startup. The operator's builders import the type, and their tests validate the output against the schema.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -10,11 +10,14 @@ const port = z.int().min(0).max(65535);
 const path = z.string().min(1);
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
 
-/** Without a host Node.js listens on IPv6 and IPv4, or on IPv4 alone where the kernel has no IPv6. */
+/** Without a host, Node.js listens on IPv6 and IPv4, or only on IPv4 if the kernel has no IPv6. */
 const listener = (defaultPort: number) =>
   z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
 
-/** Options of the HSM client; mirrors HsmOptions in hsm/types.ts. The PIN of the account token comes with users' sessions. */
+/**
+ * HSM client options; mirrors HsmOptions in hsm/types.ts. The account token's PIN is not here: it comes from user
+ * sessions.
+ */
 const hsmOptions = z.strictObject({
   modulePath: path,
   tokenLabel: z.string().min(1).max(32),
@@ -22,15 +25,15 @@ const hsmOptions = z.strictObject({
   /** Serials of the tokens that this one replaces. */
   earlierSerials: z.array(z.string()).readonly().optional(),
   sessions: z.int().min(1).max(1024).default(4),
-  /** Deadline of one signature, milliseconds. */
+  /** Timeout of one signature. */
   signTimeoutMs: z.int().min(10).max(60_000).default(5_000),
-  /** Development only: where the packed SoftHSM token is, and the memory folder it is unpacked to. */
+  /** Development only: the packed SoftHSM token, and the memory directory that it is unpacked to. */
   softhsm: z.strictObject({ archiveFile: path, directory: path }).optional(),
-  /** Variables that the module reads; nothing secret. */
+  /** Environment variables for the module. Must not contain secrets. */
   environment: z.record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/), z.string()).optional(),
 });
 
-/** Where a signer keeps what it knows. */
+/** The signer's database. */
 export const databaseSchema = z.discriminatedUnion('kind', [
   z
     .strictObject({
@@ -62,66 +65,66 @@ const signer = z.strictObject({
         name: z.string().min(1),
         address,
         keyId: z.string().min(1),
-        /** It signs no more. */
+        /** Whether signing with the key is disabled. */
         retired: z.boolean().optional(),
-        /** Copies of its key may exist outside the HSM. */
+        /** Whether the key was imported, so that copies may exist outside the HSM. */
         imported: z.boolean().optional(),
-        /** The imported key may be exportable under a wrapping key. */
+        /** Whether the imported key may be exportable under a wrapping key. */
         exportable: z.boolean().optional(),
       }),
     )
     .min(1),
   hsm: hsmOptions,
-  /** `spec.token.replacements` as the token Job accepted it. Gateways prove and audit it at the first login. */
+  /** `spec.token.replacements` as the token Job accepted it. Gateways verify and audit it at the first login. */
   replacements: z.array(z.strictObject({ from: z.string(), to: z.string() })).optional(),
   /**
-   * The service token, in a process of its own: its key signs the audit log's checkpoints. Absent: the first account's
-   * key does.
+   * The service token, which runs in a separate process and signs audit checkpoints. If absent, the first account's key
+   * signs them.
    */
   service: z
     .strictObject({
-      /** pinFile holds the token's PIN; read by the HSM child process only. */
+      /** Only the HSM child process reads `pinFile`, which holds the token's PIN. */
       hsm: hsmOptions.extend({ pinFile: path }),
       keyId: z.string().min(1),
     })
     .optional(),
   database: databaseSchema,
-  /** Checkpoints of the audit log are anchored on the chain. Absent: they are not. */
+  /** Enables anchoring of audit checkpoints on the chain. */
   anchor: z
     .strictObject({
-      /** Name of the account that pays and signs; absent: the first. */
+      /** Name of the account that pays and signs. Defaults to the first account. */
       account: z.string().min(1).optional(),
       everySeconds: z.int().min(1).default(3_600),
     })
     .optional(),
-  /** Sessions that users open with their password. Seconds. */
+  /** Lifetimes of the sessions that users open with their password. */
   sessions: z
     .strictObject({
       defaultSeconds: z.int().min(10).default(900),
       maxSeconds: z.int().min(10).max(2_592_000).default(43_200),
     })
     .prefault({}),
-  /** policies.json, followed as it changes; absent: there are no policies, and every user may use every account. */
+  /** policies.json, reloaded on change. If absent, every user may use every account. */
   policiesFile: path.optional(),
 });
 
-/** The node's transaction manager. Its files are read again at each connection. */
+/** The node's Tessera. The TLS files are read again for each connection. */
 const tessera = z.strictObject({
   name: z.string().min(1),
-  /** Of its interface for nodes (Q2T). */
+  /** URL of Tessera's Q2T interface. */
   url: z.url({ protocol: /^https$/ }),
   tls: z.strictObject({ caFile: path, certFile: path, keyFile: path }),
 });
 
-/** Another door of the organization, as the file `doorsFile` lists them. */
+/** Another gateway of the organization, as listed in `doorsFile`. */
 const otherDoor = z.strictObject({
   name: z.string().min(1),
   url: z.url({ protocol: /^https$/ }),
-  /** Name of its node's transaction manager; absent: it takes no private transactions. */
+  /** Name of that node's TesseraNode. If absent, the node accepts no private transactions. */
   tessera: z.string().min(1).optional(),
 });
 
-/** Content of the file with the organization's other doors; it changes as nodes come and go, and is followed. */
+/** Content of `doorsFile`. The gateway reloads it as nodes are added and removed. */
 export const otherDoorsSchema = z.strictObject({ doors: z.array(otherDoor).max(256) });
 export type OtherDoor = z.output<typeof otherDoor>;
 
@@ -131,21 +134,24 @@ export const doorConfigSchema = z.strictObject({
     namespace: z.string().min(1),
     organization: z.string().min(1),
     consortium: z.string().min(1),
-    /** Signer: a door without a node of its own. */
+    /** `Signer` is a gateway without its own node. */
     role: z.enum(['Validator', 'Member', 'Signer']),
   }),
   chain: z.strictObject({
-    /** Not 1: GoQuorum takes EIP-155 signatures for chain id 1 (v 37, 38) for private transactions. */
+    /** Must not be 1: GoQuorum mistakes EIP-155 signatures for chain ID 1 (v 37 and 38) for private transactions. */
     chainId: z.int().min(2),
-    /** sha256 of genesis.json and the hash of its configuration: accounts are bound to both. */
+    /** SHA-256 of genesis.json and the hash of its configuration. Accounts are bound to both. */
     genesisSha256: z.string().min(1),
     configHash: z.string().min(1),
-    /** `<genesisSha256>/<configHash>` of this chain before its transitions. A database bound to one of them is of this chain. */
+    /**
+     * `<genesisSha256>/<configHash>` of this chain before each transition. A database bound to one of them belongs to
+     * this chain.
+     */
     earlier: z.array(z.string().min(1)).readonly().optional(),
   }),
   listen: z.strictObject({ door: listener(8443), ops: listener(9443), probes: listener(8080) }).prefault({}),
   tls: z.strictObject({ certFile: path, keyFile: path, organizationCaFile: path, operatorCaFile: path }),
-  /** geth on loopback; null: there is none, and the organization's other doors are asked. */
+  /** geth on loopback. If null, requests go to the organization's other gateways. */
   upstream: z
     .strictObject({
       http: z.url().default('http://127.0.0.1:8545'),
@@ -154,41 +160,41 @@ export const doorConfigSchema = z.strictObject({
     })
     .nullable()
     .prefault({}),
-  /** Absent: the node has no transaction manager. */
+  /** Absent if the node has no Tessera. */
   tessera: tessera.optional(),
-  /** The organization's other doors, which stand in for the node when it is down or behind. */
+  /** File that lists the organization's other gateways, which serve requests while this node is down or lagging. */
   doorsFile: path.optional(),
   /** Ignored by a gateway that is given an issuers file. */
   issuers: z.array(trustedIssuer).default([]),
   cors: z.strictObject({ origins: z.array(z.string()).default([]) }).prefault({}),
   limits: z
     .strictObject({
-      /** Sustained requests a second of one subject. */
+      /** Sustained rate per subject. */
       requestsPerSecond: z.number().positive().default(200),
       burst: z.int().min(1).default(400),
-      /** Requests in flight at this door. */
+      /** Maximum number of requests in flight at this gateway. */
       concurrency: z.int().min(1).default(256),
       maxBodyBytes: z.int().min(1024).default(5_242_880),
       maxBatch: z.int().min(1).default(100),
     })
     .prefault({}),
-  /** debug_traceTransaction. Absent: refused. Only a Member's gateway reads it. */
+  /** Enables debug_traceTransaction. Only a Member's gateway reads this. */
   tracing: z
     .strictObject({ timeoutSeconds: z.number().positive().max(60), concurrency: z.int().min(1).max(16) })
     .optional(),
-  /** What the door observes of chain and peers; with a database it takes part in observing for the organization. */
+  /** Observation of the chain and peers. A gateway with a database contributes to the organization's ledger. */
   ledger: z
     .strictObject({
-      /** Who is who in the network; it changes, and is followed. */
+      /** The member directory, reloaded on change. */
       membersFile: path.optional(),
-      /** How long blocks, transactions and events are kept; whole months are dropped. */
+      /** Retention of blocks, transactions and events. Data is dropped in whole months. */
       retentionDays: z.int().min(1).max(36_500).default(400),
     })
     .prefault({}),
   logging: z
     .strictObject({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') })
     .prefault({}),
-  /** The neighbours in the pod whose process facts are served on the ops port, told apart by uid. */
+  /** Containers in the pod, identified by uid, whose process evidence is served on the ops port. */
   evidence: z
     .strictObject({
       processes: z
@@ -196,7 +202,7 @@ export const doorConfigSchema = z.strictObject({
         .default([]),
     })
     .prefault({}),
-  /** Absent: the door of a node that does not sign. */
+  /** Absent if the gateway does not sign. */
   signer: signer
     .refine(({ service, accounts }) => service !== undefined || !accounts[0]?.imported, {
       path: ['service'],
@@ -207,13 +213,13 @@ export const doorConfigSchema = z.strictObject({
 
 /** The configuration with all defaults filled in. */
 export type DoorConfig = z.infer<typeof doorConfigSchema>;
-/** What door.json may look like: everything with a default is optional. */
+/** Content of door.json before defaults are applied. */
 export type DoorConfigInput = z.input<typeof doorConfigSchema>;
 export type SignerConfig = NonNullable<DoorConfig['signer']>;
 export type DatabaseConfig = SignerConfig['database'];
 export type TesseraConfig = NonNullable<DoorConfig['tessera']>;
 
-/** A configuration that cannot be used. The message says what is wrong, in which file and field, and what to do. */
+/** An unusable configuration. The message names the file, the field and the remedy. */
 export class ConfigError extends Error {
   override name = 'ConfigError';
 }

@@ -1,8 +1,8 @@
-/** A process the evidence is asked for: who it runs as, and, where several share a user id, what its command line holds. */
+/** Selects a process to collect evidence about: by uid and, if several processes share it, by command line. */
 export interface ProcessToProve {
   /** Name of the container, as in the pod's spec. */
   readonly container: string;
-  /** User id the container runs as; in this product each container of a pod has its own. */
+  /** The container's uid. Each container in the operator's pods has its own. */
   readonly uid: number;
   /** Text that must occur in the command line, for containers that run more than one program. */
   readonly command?: string;
@@ -16,7 +16,7 @@ export interface Ids {
   readonly filesystem: number;
 }
 
-/** Capability sets as 16 hex digits, exactly as the kernel prints them; all zero means none. */
+/** Capability sets as 16 hex digits, exactly as the kernel prints them. All zeros means none. */
 export interface Capabilities {
   readonly inheritable: string;
   readonly permitted: string;
@@ -27,20 +27,23 @@ export interface Capabilities {
 
 export type SeccompMode = 'disabled' | 'strict' | 'filter' | 'unknown';
 
-/** A resource limit: bytes (for core files), or no limit. */
+/** A resource limit, in bytes for core files. */
 export type Limit = number | 'unlimited';
 
-/** What happened when the evidence reader itself tried to open a private part of a neighbour: `refused` is what is wanted. */
+/**
+ * Result of the sidecar's attempt to open a private /proc entry of another container's process. `refused` is the secure
+ * result.
+ */
 export type Access = 'refused' | 'allowed' | 'absent';
 
 /**
- * What the kernel says about one process, read without privilege and without exec. Fields that could not be read
- * (the process ended meanwhile, or the file is private) are absent, never guessed.
+ * Kernel facts about one process, read without privileges or exec. A field is absent if it could not be read, because
+ * the process exited or the file is private.
  */
 export interface ProcessEvidence {
   readonly container: string;
   readonly pid: number;
-  /** First word of the command line and its arguments; the arguments of our programs carry no secrets. */
+  /** The program and its arguments. The operator's programs take no secrets as arguments. */
   readonly command: readonly string[];
   readonly uid: Ids;
   readonly gid: Ids;
@@ -50,24 +53,24 @@ export interface ProcessEvidence {
   readonly noNewPrivileges?: boolean;
   readonly seccomp: SeccompMode;
   readonly coreLimit?: { readonly soft: Limit; readonly hard: Limit };
-  /** `/proc/<pid>/coredump_filter` as hex digits; `00000000` dumps no memory. Private for some processes, then absent. */
+  /** `/proc/<pid>/coredump_filter` as hex digits; `00000000` dumps no memory. Absent if the file is private. */
   readonly coredumpFilter?: string;
-  /** The root of its file system is mounted read-only, by `/proc/<pid>/mountinfo`. */
+  /** Whether `/proc/<pid>/mountinfo` shows a read-only root file system. */
   readonly readOnlyRoot?: boolean;
-  /** Whether this reader may open the process's memory, environment and root folder. */
+  /** Whether the sidecar can open the process's memory, environment and root directory. */
   readonly access: { readonly memory: Access; readonly environment: Access; readonly root: Access };
 }
 
-/** A process that belongs to none of the containers that are looked at. */
+/** A process that belongs to none of the configured containers. */
 export interface OtherProcess {
   readonly pid: number;
   /** Effective user id. */
   readonly uid: number;
-  /** Its program, without arguments: those of a stranger may hold secrets. */
+  /** The program without its arguments, which may contain secrets in an unknown process. */
   readonly program: string;
 }
 
-/** Facts about the reader's own container. */
+/** Facts about the sidecar's own container. */
 export interface OwnEvidence {
   readonly uid: number;
   readonly gid: number;
@@ -75,29 +78,28 @@ export interface OwnEvidence {
   readonly readOnlyRoot: boolean;
 }
 
-/** A TCP socket that somebody in the pod listens on, by `/proc/net/tcp` and `tcp6`. */
+/** A listening TCP socket in the pod, from `/proc/net/tcp` and `tcp6`. */
 export interface ListeningSocket {
-  /** As text; `::` and `0.0.0.0` are all addresses. */
+  /** `::` and `0.0.0.0` mean all addresses. */
   readonly address: string;
   readonly port: number;
-  /** User id of the process that opened it. */
+  /** Uid of the process that opened the socket. */
   readonly uid: number;
 }
 
-/** An interface without a port: a socket in a volume, asked from within the pod. */
+/** A Unix socket in a volume, probed from within the pod. */
 export interface UnixSocketEvidence {
   readonly name: string;
   readonly path: string;
   readonly answers: boolean;
 }
 
-/** What came of one TLS connection to a listener. */
-/** What a server shows of itself in a handshake. */
+/** The protocol and certificate that a server presented in a TLS handshake. */
 export interface ServerEvidence {
   readonly protocol: string;
-  /** RFC 3339. */
+  /** Expiry of the certificate, RFC 3339. */
   readonly notAfter: string;
-  /** The chain leads to the organization's authority. */
+  /** Whether the certificate chains to the organization's CA. */
   readonly trusted: boolean;
 }
 
@@ -106,36 +108,39 @@ export type HandshakeEvidence =
   | {
       readonly outcome: 'refused';
       readonly error: string;
-      /** What the server showed before it refused; absent where it refused before it showed anything. */
+      /** Absent if the server refused before presenting its certificate. */
       readonly server?: ServerEvidence;
     }
   | { readonly outcome: 'unreachable'; readonly error: string };
 
-/** One TLS port of the pod, tried from within. */
+/** Probe results for one TLS port, from within the pod. */
 export interface ListenerEvidence {
   /** RFC 3339. */
   readonly time: string;
   readonly name: string;
   readonly port: number;
-  /** A certificate of the client is required for anything to be answered. */
+  /** Whether the port requires a client certificate for every request. */
   readonly mutual: boolean;
-  /** It trusts another authority than the one that issued the pod's own certificate, which therefore must be refused. */
+  /**
+   * Whether the port trusts a different CA than the issuer of the pod's own certificate, and so must refuse that
+   * certificate.
+   */
   readonly foreign?: boolean;
   readonly withoutCertificate: HandshakeEvidence;
-  /** With the pod's own certificate; absent where none is tried. */
+  /** Handshake with the pod's own certificate. Absent if not attempted. */
   readonly withCertificate?: HandshakeEvidence;
-  /** TLS 1.1 and older. */
+  /** Handshake with TLS 1.1 or older. */
   readonly oldProtocol: HandshakeEvidence;
-  /** What a request without TLS got. */
+  /** Result of a request without TLS. */
   readonly plaintext: 'refused' | 'answered';
 }
 
-/** How a call to the door was answered. */
+/** The gateway's response to a probe call. */
 export interface CallEvidence {
   readonly what: string;
-  /** HTTP status; 0 when the connection was closed, -1 when nothing came back in time. */
+  /** HTTP status, 0 if the connection was closed, or -1 on timeout. */
   readonly status: number;
-  /** Code of the JSON-RPC error, where there is one. */
+  /** JSON-RPC error code, if any. */
   readonly code?: number;
   /** Value of access-control-allow-origin. */
   readonly allowedOrigin?: string;
@@ -144,21 +149,26 @@ export interface CallEvidence {
 /** One self-test of the running code. */
 export interface SelfTest {
   readonly ok: boolean;
-  /** What was tried and what came of it, for people; no secrets. */
+  /** Human-readable description of the test and its result. Contains no secrets. */
   readonly shown: string;
 }
 
-/** Self-tests of a door that signs, made every few minutes with canaries: no user, account or nonce is touched. */
+/**
+ * Self-tests that a signing gateway runs every few minutes. They use canaries and touch no real user, account or nonce.
+ */
 export interface SelfTests {
   /** RFC 3339. */
   readonly time: string;
-  /** A canary password is in nothing that is stored, logged or shown. */
+  /** Checks that a canary password appears in nothing that is stored, logged or returned. */
   readonly passwords?: SelfTest;
-  /** The right password opens a sealed canary; a wrong one is told, and the HSM is not asked. */
+  /**
+   * Checks that the right password opens a sealed canary, and that a wrong password is rejected without calling the
+   * HSM.
+   */
   readonly userSecrets?: SelfTest;
-  /** An account without funds, on the real chain. */
+  /** Checks the handling of an account without funds, on the real chain. */
   readonly funds?: SelfTest;
-  /** Signatures of the service key. */
+  /** Checks that signatures of the service key have a low s value. */
   readonly lowS?: SelfTest;
 }
 
@@ -167,35 +177,35 @@ export interface TokenEvidence {
   readonly serial: string;
 }
 
-/** What the door does with callers, tried by calls to it from the same pod. */
+/** The gateway's handling of callers, probed from within the same pod. */
 export interface DoorEvidence {
   /** RFC 3339. */
   readonly time: string;
   readonly withoutToken: CallEvidence;
-  /** A well-formed token that none of its issuers signed. */
+  /** Call with a well-formed token that no trusted issuer signed. */
   readonly foreignToken?: CallEvidence;
-  /** Only where the door signs. */
+  /** Present only if the gateway signs. */
   readonly selfTests?: SelfTests;
-  /** A caller that is known, with a method that is not among its scopes. */
+  /** Call by an authenticated user to a method outside their scopes. */
   readonly wrongScope: CallEvidence;
-  /** Methods that no scope opens. */
+  /** Calls to methods that no scope allows. */
   readonly neverExposed: readonly CallEvidence[];
   readonly listedOrigin?: CallEvidence & { readonly origin: string };
   readonly unlistedOrigin: CallEvidence & { readonly origin: string };
-  /** Accounts that geth itself has, asked for on loopback; absent while it does not answer. */
+  /** geth's own accounts, queried on loopback. Absent while geth is unreachable. */
   readonly accounts?: readonly string[];
   /** Modules that geth serves on loopback. */
   readonly modules?: readonly string[];
-  /** Chain configuration that geth runs with, by its `admin_nodeInfo`; absent while it does not answer, and from an older sidecar. */
+  /** geth's chain configuration from `admin_nodeInfo`. Absent while geth is unreachable, and from an older sidecar. */
   readonly chainConfiguration?: object;
   /**
-   * Token that the running process takes its slot by, where the door signs. It has found one of exactly this label and serial when the signer's
-   * `hsmReady` is true. Absent from an older sidecar.
+   * Token by which a signing gateway selects its slot. If the signer's `hsmReady` is true, a token with exactly this
+   * label and serial was found. Absent from an older sidecar.
    */
   readonly token?: TokenEvidence;
-  /** The same of the token with the door's own key; absent where it has none, and from an older sidecar. */
+  /** Like `token`, for the service token. Absent if there is none, and from an older sidecar. */
   readonly serviceToken?: TokenEvidence;
-  /** Limits that the running process goes by. */
+  /** Limits that the running gateway enforces. */
   readonly limits: {
     readonly requestsPerSecond: number;
     readonly burst: number;
@@ -203,77 +213,80 @@ export interface DoorEvidence {
     readonly maxBodyBytes: number;
     readonly maxBatch: number;
   };
-  /** Web origins that the running process admits. */
+  /** Web origins that the running gateway allows. */
   readonly origins: readonly string[];
 }
 
-/** More requests at once than one caller may send. */
+/** Result of a burst that exceeds one caller's rate limit. */
 export interface BurstEvidence {
   /** RFC 3339. */
   readonly time: string;
   readonly sent: number;
-  /** Answered with 429, or dropped after that. */
+  /** Requests that got a 429, or were dropped afterwards. */
   readonly refused: number;
-  /** Somebody else was answered meanwhile. */
+  /** Whether another caller was served during the burst. */
   readonly othersServed: boolean;
 }
 
 /**
- * How a database answers somebody who says who he is and shows nothing: `asksPassword` would let him in with one. `unreachable` is also a server that
- * starts, or is full.
+ * A database's response to a login with a user name and no credentials. `asksPassword` means that a password would be
+ * accepted. `unreachable` includes a server that is starting or has no free connections.
  */
 export type DatabaseAnswer =
   | { readonly outcome: 'admitted' | 'asksPassword' }
   | { readonly outcome: 'refused' | 'unreachable'; readonly error: string };
 
-/** The Postgres server of the pod's program, asked from the same pod as its user. */
+/** Login probes of the pod's Postgres server, from within the pod and with its database user. */
 export interface DatabaseEvidence {
   /** RFC 3339. */
   readonly time: string;
-  /** Without TLS. */
+  /** Login without TLS. */
   readonly plaintext: DatabaseAnswer;
-  /** With TLS, and no certificate of the client. */
+  /** Login with TLS but no client certificate. */
   readonly withoutCertificate: DatabaseAnswer;
 }
 
-/** A connection that was tried from the pod. */
+/** Result of a connection attempt from the pod. */
 export interface ReachEvidence {
   readonly address: string;
   readonly port: number;
-  /** `open`: accepted. `closed`: refused at once. `filtered`: nothing came back in time. */
+  /** `open`: accepted. `closed`: refused immediately. `filtered`: timed out. */
   readonly outcome: 'open' | 'closed' | 'filtered';
 }
 
-/** `POST /reach`, for the operator only: connections to try. */
+/** Body of `POST /reach`, which only the operator may call: the connections to attempt. */
 export interface ReachRequest {
   readonly targets: readonly { readonly address: string; readonly port: number }[];
 }
 
-/** The answer of `GET /evidence`. */
+/** Response of `GET /evidence`. */
 export interface Evidence {
   /** RFC 3339. */
   readonly time: string;
   readonly own: OwnEvidence;
   readonly processes: readonly ProcessEvidence[];
-  /** Configured containers of which no process was found. */
+  /** Configured containers for which no process was found. */
   readonly missing: readonly string[];
-  /** Whatever else runs in the pod, 20 at most; absent from an older sidecar. */
+  /** Up to 20 other processes in the pod. Absent from an older sidecar. */
   readonly others?: readonly OtherProcess[];
   /** Absent where `/proc/net/tcp` cannot be read. */
   readonly listening?: readonly ListeningSocket[];
-  /** TLS ports; absent from an older sidecar. */
+  /** TLS ports. Absent from an older sidecar. */
   readonly listeners?: readonly ListenerEvidence[];
-  /** Only of companions; absent from an older one. */
+  /** Reported only by Tessera sidecars, and not by older ones. */
   readonly unixSockets?: readonly UnixSocketEvidence[];
-  /** Only of doors. */
+  /** Reported only by gateways. */
   readonly door?: DoorEvidence;
-  /** Only of doors; made every few minutes. */
+  /** Reported only by gateways. Refreshed every few minutes. */
   readonly burst?: BurstEvidence;
-  /** Only of companions whose manager uses a Postgres server; made every few minutes. */
+  /** Reported only by the sidecar of a Tessera that uses Postgres. Refreshed every few minutes. */
   readonly database?: DatabaseEvidence;
 }
 
-/** What a pod that nobody listed found out: indices into the targets that it was given. Those it does not name are filtered. */
+/**
+ * Results of the ingress probe, a pod that no NetworkPolicy allows, as indices into its targets. Unlisted targets are
+ * filtered.
+ */
 export interface OutsiderFindings {
   readonly open: readonly number[];
   readonly closed: readonly number[];

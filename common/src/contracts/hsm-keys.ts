@@ -1,24 +1,24 @@
 type Custody = Pick<HsmKeyAttributes, 'sensitive' | 'extractable' | 'alwaysSensitive' | 'neverExtractable' | 'local'>;
 
 /**
- * The token does not reveal or export the key now.
- * @param exportable the signer opted in to export under a wrapping key
+ * Whether the token currently prevents reading or exporting the key.
+ * @param exportable whether the signer opted in to export under a wrapping key
  */
 export function isProtected({ sensitive, extractable }: Custody, exportable = false): boolean {
   return sensitive && (exportable || !extractable);
 }
 
-/** The key was generated in the token and has been protected ever since, so no copy exists outside. */
+/** Whether the key was generated in the token and has always been protected, so that no copy exists outside. */
 export function neverLeftToken({ local, alwaysSensitive, neverExtractable }: Custody): boolean {
   return local && alwaysSensitive && neverExtractable;
 }
 
-/** The attributes show a key that was generated in this token, with or without the opt-in to export. */
+/** Whether the attributes show that the key was generated in this token, with or without the opt-in to export. */
 export function generatedInToken({ local, alwaysSensitive, neverExtractable, extractable }: Custody): boolean {
   return local && alwaysSensitive && (neverExtractable || extractable);
 }
 
-/** What the module says about a private key, read back from it. */
+/** Attributes of a private key, as read from the module. */
 export interface HsmKeyAttributes {
   readonly sensitive: boolean;
   readonly extractable: boolean;
@@ -28,7 +28,10 @@ export interface HsmKeyAttributes {
   readonly sign: boolean;
   readonly derive: boolean;
   readonly modifiable: boolean;
-  /** It signs, and neither decrypts, unwraps, signs with recovery nor derives. Absent where an older sidecar has read the key. */
+  /**
+   * Whether the key can sign but not decrypt, unwrap, sign with recovery or derive. Absent if an older sidecar read the
+   * key.
+   */
   readonly signOnly?: boolean;
 }
 
@@ -43,7 +46,9 @@ export interface HsmKey {
   readonly attributes: HsmKeyAttributes;
 }
 
-/** What the module says of the private half, read back from it; what it does not tell counts as the worse. */
+/**
+ * Attributes of the private sealing key, as read from the module. An unreported attribute takes its less secure value.
+ */
 export interface SealingKeyAttributes {
   readonly sensitive: boolean;
   readonly extractable: boolean;

@@ -3,10 +3,13 @@ import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { tokenRuleFields } from '../api/token-rules.ts';
 
-/** Environment variable with the file's path. It is no field of door.json, because release 0.1.0 refuses unknown fields. */
+/**
+ * Environment variable with the file's path. It is not a field of door.json, because release 0.1.0 refuses unknown
+ * fields.
+ */
 export const ISSUERS_FILE_VARIABLE = 'ISSUERS_FILE';
 
-/** One public key of an issuer (RFC 7517). Members beyond the ones checked here are kept as they are. */
+/** One public key of an issuer (RFC 7517). Other members are passed through unchecked. */
 const jsonWebKey = z.looseObject({
   kty: z.enum(['EC', 'RSA', 'OKP'], 'must be EC, RSA or OKP: symmetric keys (oct) are never accepted'),
   kid: z.string().optional(),
@@ -15,7 +18,7 @@ const jsonWebKey = z.looseObject({
 
 export const trustedIssuer = z.strictObject({
   issuer: z.string().min(1),
-  /** What `aud` of a token must contain: `quorum-operator:<consortium>:<organization>`. */
+  /** Value that a token's `aud` must contain, by default `quorum-operator:<consortium>:<organization>`. */
   audience: z.string().min(1),
   jwks: z.looseObject({ keys: z.array(jsonWebKey) }),
   ...tokenRuleFields,
@@ -24,7 +27,7 @@ export const trustedIssuer = z.strictObject({
 export const issuersFileSchema = z.strictObject({
   issuers: z.array(
     trustedIssuer.extend({
-      /** The operator fetches this issuer's keys, so a key that is unknown now may arrive within seconds. */
+      /** Whether the operator fetches this issuer's keys, so that an unknown key may arrive within seconds. */
       fetched: z.boolean().optional(),
     }),
   ),

@@ -23,7 +23,7 @@ const flags = [
   '-XX:ErrorFile=/dev/null',
 ];
 
-it('reads the flags of a JVM and what the kernel says of cores', () => {
+it("reads the JVM's flags and the kernel's core dump settings", () => {
   const java = process(
     ['/opt/java/bin/java', ...flags, '-cp', '/tessera/lib/*', 'com.example.Launcher', '-configfile', 'x'],
     {
@@ -57,18 +57,18 @@ it.each([
   [['-javaagent:/tmp/a.jar=token'], '-javaagent'],
   [['-XX:Flags=/tmp/flags'], '-XX:Flags'],
   [['@/tmp/arguments'], '@'],
-  // An option whose value is an argument of its own does not end the options.
+  // An option with a separate value argument does not end the JVM options.
   [['--add-opens', 'java.base/java.lang=ALL-UNNAMED', '-XX:-DisableAttachMechanism'], 'DisableAttachMechanism off'],
-])('tells that the heap is open by %j, and no value of it', (more, told) => {
+])("reports that %j exposes the heap, without the option's value", (more, told) => {
   expect(heapOpenings(['java', ...flags, ...more, '-jar', 'x.jar'])).toEqual([told]);
 });
 
-it('believes the last flag of those that open the heap', () => {
+it('uses the last occurrence of a heap dump flag', () => {
   const before = ['-XX:+HeapDumpOnOutOfMemoryError', '-XX:-DisableAttachMechanism', '-XX:+HeapDumpAfterFullGC'];
   expect(heapOpenings(['java', ...before, ...flags, '-XX:-HeapDumpAfterFullGC', '-jar', 'x.jar'])).toEqual([]);
 });
 
-it('relies on no default of the JVM', () => {
+it("does not rely on the JVM's defaults", () => {
   expect(heapOpenings(['java', '-jar', 'x.jar', ...flags])).toEqual([
     'HeapDumpOnOutOfMemoryError unsaid',
     'CreateCoredumpOnCrash unsaid',
@@ -76,7 +76,7 @@ it('relies on no default of the JVM', () => {
   ]);
 });
 
-it('believes the last flag, none of those that are the program’s own, and says where nothing is said', () => {
+it('uses the last flag, ignores application arguments, and reports unset flags', () => {
   const facts = jvmFacts([
     process(['java', ...flags, '-XX:+HeapDumpOnOutOfMemoryError', '-jar', 'x.jar', '-XX:+CreateCoredumpOnCrash'], {
       coreLimit: { soft: 0, hard: 'unlimited' },
@@ -96,7 +96,7 @@ it('believes the last flag, none of those that are the program’s own, and says
   });
 });
 
-it('takes no other program for a JVM', () => {
+it('does not mistake another program for a JVM', () => {
   expect(jvmFacts([process(['tessera', '/app/main.mjs', ...flags])])).toMatchObject({
     runtime: 'other',
     heapDumpOnOutOfMemory: 'unsaid',

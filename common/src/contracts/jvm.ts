@@ -1,10 +1,13 @@
-/** What a Java process was started with, by its arguments: no attaching to it, and nothing but what the kernel shows of it. */
+/** Derives a JVM's dump settings from its command line and /proc, without attaching to the process. */
 import type { ProcessEvidence } from './evidence.ts';
 
-/** `unsaid`: its arguments say nothing. Options come by nothing else: its start empties what a JVM would read of its environment. */
+/**
+ * `unsaid` means that the arguments do not set the flag. No other source exists, because Tessera's start command clears
+ * the JVM's option variables.
+ */
 export type Said = 'on' | 'off' | 'unsaid';
 
-/** `other`: the process is not a JVM (a stand-in), so that nothing about heap dumps is shown. */
+/** `runtime: 'other'` means that the process is not a JVM (a stand-in), so nothing is known about heap dumps. */
 export interface JvmFacts {
   readonly runtime: 'java' | 'other' | 'absent';
   readonly pid?: number;
@@ -12,17 +15,17 @@ export interface JvmFacts {
   readonly heapDumpOnOutOfMemory: Said;
   /** `-XX:±CreateCoredumpOnCrash` */
   readonly coreDumpOnCrash: Said;
-  /** `-XX:±DisableAttachMechanism`: jcmd and jmap, which dump heaps on demand. */
+  /** `-XX:±DisableAttachMechanism`: blocks jcmd and jmap, which dump the heap on demand. */
   readonly attachDisabled: Said;
-  /** `-XX:±UsePerfData`: a file in /tmp that tells of the process. */
+  /** `-XX:±UsePerfData`: writes process statistics to a file in /tmp. */
   readonly perfData: Said;
   /** `-XX:ErrorFile=`: where a crash would write registers and stacks. */
   readonly errorFile?: string;
-  /** See heapOpenings; absent for what is no JVM. */
+  /** See heapOpenings. Absent if the process is not a JVM. */
   readonly heapOpenedBy?: readonly string[];
-  /** Soft and hard limit of core files are 0; absent where they cannot be read. */
+  /** Whether the soft and hard core file limits are 0. Absent if they cannot be read. */
   readonly coreLimitZero?: boolean;
-  /** `coredump_filter` is 0; absent where it cannot be read. */
+  /** Whether `coredump_filter` is 0. Absent if it cannot be read. */
   readonly coreFilterZero?: boolean;
 }
 
@@ -33,7 +36,7 @@ const NOTHING = {
   perfData: 'unsaid',
 } as const;
 
-/** @param processes those of the transaction manager's container */
+/** @param processes the processes of the Tessera container */
 export function jvmFacts(processes: readonly ProcessEvidence[]): JvmFacts {
   const java = processes.find(({ command }) => isJava(command));
   const process = java ?? processes[0];
@@ -63,34 +66,38 @@ export function isJava(command: readonly string[]): boolean {
   return /(^|\/)java$/.test(command[0] ?? '');
 }
 
-/** How each has to stand for the heap to stay in the process. The JVM's own defaults are not relied on: they change. */
+/** Flag states that keep the heap inside the process. They must be explicit, because the JVM's defaults can change. */
 const CLOSED: Readonly<Record<string, Said>> = {
   HeapDumpOnOutOfMemoryError: 'off',
   CreateCoredumpOnCrash: 'off',
-  // jcmd and jmap
+  // Blocks jcmd and jmap.
   DisableAttachMechanism: 'on',
 };
 
-/** Nobody turns these on by himself. */
+/** Dump flags that are off by default, so only an explicit `+` is reported. */
 const DUMPING = ['HeapDumpBeforeFullGC', 'HeapDumpAfterFullGC'];
 
-/** Options that open the heap, whatever else is said: by the name that is told, without values. */
+/**
+ * Options that expose the heap regardless of other flags. Each pattern matches only the option's name, so that values
+ * are never reported.
+ */
 const OPENING: readonly RegExp[] = [
-  // commands that the JVM runs when it fails, such as one that copies its memory
+  // Commands that the JVM runs on failure, which could copy its memory.
   /^-XX:On(OutOfMemory)?Error(?==.)/,
-  // JMX, whose HotSpotDiagnostic writes the heap for who asks
+  // JMX, whose HotSpotDiagnostic bean dumps the heap on request.
   /^-Dcom\.sun\.management[.\w]*/,
-  // code in the process, a debugger for example
+  // Agents inside the process, such as a debugger.
   /^-(javaagent|agentlib|agentpath)(?=:)/,
   /^-Xrun\w+/,
-  // files with options that nobody sees here
+  // Option files, whose content is not visible here.
   /^@/,
   /^-XX:(Flags|VMOptionsFile)(?==)/,
 ];
 
 /**
- * Why the heap of a JVM, and so its keys, could be written to a file or read by somebody, by the arguments that it runs with. The last of several counts.
- * @param command of a process for which isJava holds
+ * Lists the arguments that would let a JVM's heap, and so its keys, be dumped or read. The last occurrence of a flag
+ * wins.
+ * @param command a command line for which isJava is true
  */
 export function heapOpenings(command: readonly string[]): string[] {
   const options = optionsOf(command);
@@ -103,7 +110,7 @@ export function heapOpenings(command: readonly string[]): string[] {
   return [...open, ...dumping, ...new Set(opening)];
 }
 
-/** Options whose value is an argument of its own. */
+/** Options whose value is a separate argument. */
 const WITH_VALUE = new Set([
   '-cp',
   '-classpath',
@@ -120,7 +127,7 @@ const WITH_VALUE = new Set([
   '--enable-native-access',
 ]);
 
-/** Options of the JVM end where the main class or -jar begins; what comes after is the program's. */
+/** Returns the JVM's options. They end at the main class or -jar; later arguments belong to the application. */
 function optionsOf(command: readonly string[]): string[] {
   const options: string[] = [];
   for (let index = 1; index < command.length; index += 1) {
@@ -132,7 +139,7 @@ function optionsOf(command: readonly string[]): string[] {
   return options;
 }
 
-/** The last one counts. */
+/** Returns a flag's state. The last occurrence wins. */
 function said(options: readonly string[], flag: string): Said {
   const found = options.flatMap((option) => new RegExp(`^-XX:([+-])${flag}$`).exec(option)?.[1] ?? []).at(-1);
   return found === undefined ? 'unsaid' : found === '+' ? 'on' : 'off';

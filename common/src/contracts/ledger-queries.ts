@@ -5,12 +5,12 @@ export type Question = (typeof QUESTIONS)[number];
 export interface Answer {
   question: Question;
   organization: string;
-  /** RFC 3339; absent: from the beginning, up to now. */
+  /** Time range, RFC 3339. Defaults to the beginning and to now. */
   since?: string;
   until?: string;
-  /** How far the ledger was observed when this was asked. */
+  /** Last block that the ledger had observed at query time. */
   block: number | null;
   rows: Record<string, unknown>[];
-  /** There are more rows than were asked for. */
+  /** Whether rows beyond the limit exist. */
   more: boolean;
 }

@@ -1,18 +1,21 @@
-/** What `kubectl quorum signer check`, the operator and the check Job exchange. docs/signer-check.md describes the flow. */
+/** Data exchanged by `kubectl quorum signer check`, the operator and the check Job. See docs/signer-check.md. */
 import { createHmac } from 'node:crypto';
 import { z } from 'zod';
 import { GROUP } from '../base/names.ts';
 
-/** On an HsmSigner, with value "true": the operator generates no keys yet, so that the module can be checked first. */
+/** If "true" on an HsmSigner, the operator defers key generation so that the module can be checked first. */
 export const HOLD_KEYS_ANNOTATION = `${GROUP}/hold-keys`;
 
-/** Names of resources have no dots, so these cannot collide with children of another resource. */
+/** Custom resource names have no dots, so the dotted names cannot collide with another resource's children. */
 export const checkNames = {
   /** ConfigMap that the user writes; `data.request` identifies the run. */
   request: (signer: string): string => `${signer}.check-request`,
-  /** ConfigMap that the operator writes; `data.request` and `data.report`. */
+  /** ConfigMap that the operator writes, with `data.request` and `data.report`. */
   report: (signer: string): string => `${signer}.check`,
-  /** Secret with the fingerprints of refused PINs. The admission policy keeps client pods from names that end in -pin. */
+  /**
+   * Secret with the fingerprints of refused PINs. The admission policy keeps client pods from mounting Secrets whose
+   * names end in -pin.
+   */
   memory: (signer: string): string => `${signer}.check-pin`,
   job: (signer: string): string => `${signer}-check`,
 } as const;
@@ -38,7 +41,7 @@ const finding = z.object({
   token: z.enum(TOKEN_ROLES).optional(),
   result: z.enum(['pass', 'warn', 'fail', 'skip']),
   message: z.string(),
-  /** What to change. */
+  /** Suggested fix. */
   advice: z.string().optional(),
 });
 export type CheckFinding = z.infer<typeof finding>;
@@ -59,7 +62,7 @@ export interface CheckReport {
   readonly signer: string;
   readonly namespace: string;
   readonly finishedAt: string;
-  /** No step failed. */
+  /** Whether no step failed. */
   readonly passed: boolean;
   readonly findings: readonly CheckFinding[];
 }
@@ -70,7 +73,7 @@ const checkedToken = z.object({
   /** Keys that the signer already has on this token. `id` is CKA_ID, hex. */
   keys: z.array(z.object({ name: z.string(), id: z.string(), address: z.string() })),
   pin: z.discriminatedUnion('kind', [
-    /** One attempt, and only if the file still holds the PIN that the operator has recorded. */
+    /** Allows one login attempt, and only if the file still holds the PIN that the operator recorded. */
     z.object({ kind: z.literal('granted'), file: z.string(), fingerprint: z.string() }),
     z.object({ kind: z.literal('withheld'), finding }),
   ]),
@@ -80,21 +83,23 @@ export type CheckedToken = z.infer<typeof checkedToken>;
 export const checkConfigSchema = z.object({
   modulePath: z.string(),
   environment: z.record(z.string(), z.string()),
-  /** The module needs a daemon, which may still be starting. */
+  /** Whether the module needs a daemon, which may still be starting. */
   daemon: z.boolean(),
   softhsm: z.object({ archiveFile: z.string(), directory: z.string() }).optional(),
-  /** Keys are generated with CKA_EXTRACTABLE. */
+  /** Whether keys are generated with CKA_EXTRACTABLE. */
   exportable: z.boolean(),
   sessions: z.int(),
   signTimeoutMs: z.int(),
-  /** Key of the PIN fingerprints. */
+  /** HMAC key for the PIN fingerprints. */
   salt: z.string(),
   account: checkedToken,
   service: checkedToken,
 });
 export type CheckConfig = z.infer<typeof checkConfigSchema>;
 
-/** Identifies a PIN of a token, as hex. PINs are short, so the result and the salt belong in a Secret. */
+/**
+ * Computes the hex fingerprint of a token's PIN. PINs are short, so the result and the salt must be kept in a Secret.
+ */
 export function checkFingerprint(salt: string, tokenLabel: string, pin: string): string {
   return createHmac('sha256', salt).update(`${tokenLabel}\n${pin}`).digest('hex');
 }

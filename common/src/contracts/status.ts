@@ -1,4 +1,4 @@
-/** What the ops port (9443) says. The operator's client imports these types. */
+/** Response types of the ops port (9443). The operator's client imports them. */
 import type { DnsStatus } from './dns.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 
@@ -6,20 +6,20 @@ import type { HsmKeyAttributes } from './hsm-keys.ts';
 export interface ReplicationSeen {
   /** RFC 3339. */
   time: string;
-  /** Connected, at whatever. */
+  /** Number of connected replicas, in any state. */
   connected: number;
-  /** Of them those that follow; 0 also where the door's user may not see that (`pg_monitor`). */
+  /** Number of those that are streaming. Also 0 if the gateway's database user lacks `pg_monitor`. */
   following: number;
-  /** What the nearest of them has not replayed yet. */
+  /** Replay lag of the most up-to-date replica. */
   lagBytes?: number;
 }
 
 /** State of the signer in this sidecar. */
 export interface SignerStatus {
-  /** The HSM answers and the database is reachable: the next transaction of a user with an open session can be signed. */
+  /** Whether the HSM and the database are reachable, so that a user with an open session can sign. */
   ready: boolean;
   hsmReady: boolean;
-  /** A session is open here, and the token is logged in with it. */
+  /** Whether a session is open at this gateway and the token is logged in. */
   loggedIn: boolean;
   databaseReady: boolean;
   accounts: {
@@ -27,43 +27,49 @@ export interface SignerStatus {
     address: string;
     keyId: string;
     ready: boolean;
-    /** The key made a valid test signature at the last login. Absent before the first login, and from an older sidecar. */
+    /**
+     * Whether the key made a valid test signature at the last login. Absent before the first login, and from an older
+     * sidecar.
+     */
     verified?: boolean;
     /** Why the test signature failed. */
     problem?: string;
   }[];
-  /** Accounts that sign no more, whose keys are in the token still; absent where there are none, and from an older sidecar. */
+  /** Retired accounts, whose keys are still in the token. Absent if there are none, and from an older sidecar. */
   retired?: { name: string; address: string; keyId: string }[];
-  /** Keys of the account token, as it told them last: every half minute while somebody is logged in here; empty before the first login, absent from an older sidecar. */
+  /**
+   * Keys of the account token, refreshed every 30 s while a user is logged in at this gateway. Empty before the first
+   * login, and absent from an older sidecar.
+   */
   keys?: { id: string; address: string; attributes: HsmKeyAttributes }[];
-  /** The database that the running process works with, by its host; absent from an older sidecar. */
+  /** The database that the running process uses. Absent from an older sidecar. */
   database?: { kind: 'embedded' } | { kind: 'postgres'; host: string };
-  /** Absent: an embedded database, or one that was not asked lately. */
+  /** Absent for an embedded database, or if there is no recent observation. */
   replication?: ReplicationSeen;
   /** Absent without a service token, and from an older sidecar. */
   separation?: SeparationSeen;
-  /** Absent where no file with policies is configured. */
+  /** Absent if no policy file is configured. */
   policies?: PolicyFileStatus;
-  /** The last thing that failed, without secrets. */
+  /** The most recent error, without secrets. */
   lastError?: string;
 }
 
 /**
- * `GET /status`: one node, seen from its sidecar. Fields that need geth are absent while geth does not answer;
- * `upstreamError` then says why. Never older than two seconds.
+ * Response of `GET /status`: a node's state as observed by its gateway, at most two seconds old. While geth is
+ * unreachable, the fields that need it are absent and `upstreamError` gives the reason.
  */
 export interface NodeStatus {
-  /** When this was read, RFC 3339. */
+  /** Time of the observation, RFC 3339. */
   time: string;
-  /** geth answered when this was read. */
+  /** Whether geth responded. */
   reachable: boolean;
   upstreamError?: string;
   blockNumber?: number;
-  /** Time of the last block, seconds since 1970. */
+  /** Time of the last block, in Unix seconds. */
   blockTime?: number;
   /** Hash of the last block. */
   blockHash?: string;
-  /** geth can read the state of its last block, public and private; absent from an older sidecar. */
+  /** Whether geth can read the public and private state of its last block. Absent from an older sidecar. */
   headState?: boolean;
   peers?: number;
   /** Node ids of the connected peers: 128 hex digits, no 0x (from their enode URLs). */
@@ -78,10 +84,10 @@ export interface NodeStatus {
   clientVersion?: string;
   chainId?: number;
   syncing?: boolean;
-  /** Peers have offered newer blocks, and geth has imported none for 30 seconds. */
+  /** Whether peers have offered newer blocks but geth has imported none for 30 seconds. */
   syncStalled?: boolean;
   genesisHash?: string;
-  /** Configuration hash that this door was configured with. */
+  /** `chain.configHash` from this gateway's configuration. */
   configHash?: string;
   /** Blocks sealed by each validator in the last `sealersWindow` blocks, lower case addresses (istanbul_status). */
   sealers?: Record<string, number>;
@@ -91,14 +97,14 @@ export interface NodeStatus {
   dns?: DnsStatus;
 }
 
-/** `POST /consensus`: one call out of CONSENSUS_METHODS, answered as JSON-RPC result or error. */
+/** Body of `POST /consensus`: one call from CONSENSUS_METHODS. The response is a JSON-RPC result or error. */
 export interface ConsensusRequest {
   method: ConsensusMethod;
   params: unknown[];
 }
 export type ConsensusResponse = { result: unknown } | { error: { code: number; message: string; data?: unknown } };
 
-/** All that the ops port ever passes to geth. */
+/** The only methods that the ops port forwards to geth. */
 export const CONSENSUS_METHODS = [
   'admin_addPeer',
   'admin_nodeInfo',
@@ -119,14 +125,14 @@ export const CONSENSUS_METHODS = [
 ] as const;
 export type ConsensusMethod = (typeof CONSENSUS_METHODS)[number];
 
-/** For the door's status and metrics. */
+/** State of the policy file, for the gateway's status and metrics. */
 export interface PolicyFileStatus {
-  /** Of the policies in force; absent while there are none. */
+  /** Hash of the policies in force. Absent until any are loaded. */
   hash?: string;
   count: number;
-  /** When they were loaded, RFC 3339. */
+  /** Load time, RFC 3339. */
   loadedAt?: string;
-  /** Why the file as it is now is not in force. */
+  /** Reason why the current file could not be loaded. */
   error?: string;
 }
 

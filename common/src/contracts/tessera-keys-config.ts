@@ -1,19 +1,19 @@
 /**
- * What the init container `keys` of a transaction manager is told (`tessera-keys --config FILE`). The operator's builders
- * import the type, and validate what they build against the schema in their tests. Nothing in it is secret.
+ * Configuration of Tessera's `keys` init container (`tessera-keys --config FILE`). It contains no secrets. The
+ * operator's builders import the type, and their tests validate the output against the schema.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 
 const file = z.string().startsWith('/');
-/** Becomes a file name. */
+/** Used as a file name. */
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 const publicKey = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'must be 32 bytes in base64');
 
 /**
- * The ops ports of the signer's doors, `https://<signer>-ops.<namespace>.svc:9443`, a headless Service that leads to doors
- * that are not ready, too: a node is not ready before its transaction manager is. Each address is asked in turn. A door shows
- * a certificate of the organization's own authority with role node or signer; its host name does not matter.
+ * Ops URLs of the signer's gateways, `https://<signer>-ops.<namespace>.svc:9443`. This headless Service includes
+ * unready gateways, because a node is not ready until its Tessera is. Each address is tried in turn. A gateway must
+ * present a certificate from the organization's CA with role node or signer; its host name is not checked.
  */
 const doors = z
   .array(z.url({ protocol: /^https$/ }))
@@ -21,7 +21,7 @@ const doors = z
   .max(64);
 
 const key = z.discriminatedUnion('source', [
-  /** A sealed key (a file as `sealedKeySchema` has it), opened by the signer's doors. */
+  /** A sealed key file (`sealedKeySchema`), which the signer's gateways decrypt. */
   z.strictObject({ name, publicKey, source: z.literal('hsmSealed'), sealedFile: file, doors }),
   /** Development: an unlocked Tessera key file or 32 bytes in base64, from a plain Secret. */
   z.strictObject({ name, publicKey, source: z.literal('secretRef'), privateKeyFile: file }),
@@ -35,19 +35,18 @@ export const tesseraKeysConfigSchema = z.strictObject({
     consortium: z.string().min(1),
   }),
   /**
-   * Certificate of the TesseraNode (role `tessera`, with client usage), and the organization's own authority, which the
-   * doors' certificates are checked with. Needed as soon as one key is sealed.
+   * The TesseraNode's client certificate (role `tessera`), and the organization's CA for verifying gateways. Required
+   * if any key is sealed.
    */
   tls: z.strictObject({ certFile: file, keyFile: file, organizationCaFile: file }).optional(),
-  /** A memory volume. For each key `<name>.key` and `<name>.pub` are written there, readable by owner and group. */
+  /** Memory volume that receives `<name>.key` and `<name>.pub` for each key, readable by owner and group. */
   directory: file.default('/run/tessera-keys'),
-  /** In the order of `spec.keys`; empty: all keys are in a vault, which Tessera asks itself. */
+  /** In the order of `spec.keys`. Empty if all keys are in a vault, which Tessera reads itself. */
   keys: z.array(key).max(64).default([]),
   /**
-   * A database that wants a password: Tessera's configuration is taken from `templateFile` and written to `configFile` with
-   * `jdbc.password` as `ENC(…)`, under a master secret made at each start, in `masterSecretFile`, whose path Tessera's
-   * environment variable TESSERA_CONFIG_SECRET names. Both files belong into the memory volume. Absent: the configuration holds
-   * no credential.
+   * Present if the database needs a password. `templateFile` is copied to `configFile` with `jdbc.password` as
+   * `ENC(…)`. The master secret is generated at each start and written to `masterSecretFile`, which Tessera finds
+   * through TESSERA_CONFIG_SECRET. Both output files must be on the memory volume.
    */
   credentials: z
     .strictObject({
@@ -57,12 +56,12 @@ export const tesseraKeysConfigSchema = z.strictObject({
       masterSecretFile: file.default('/run/tessera-keys/master-secret'),
     })
     .optional(),
-  /** How long doors that are away or cannot open keys now are asked again, seconds; then the container ends with 1. */
+  /** Time to keep retrying gateways that are unreachable or cannot decrypt yet. The container then exits with 1. */
   patienceSeconds: z.int().min(1).max(3_600).default(300),
 });
 
 export type TesseraKeysConfig = z.infer<typeof tesseraKeysConfigSchema>;
-/** What config.json may look like: everything with a default is optional. */
+/** Content of config.json before defaults are applied. */
 export type TesseraKeysConfigInput = z.input<typeof tesseraKeysConfigSchema>;
 
 /** @throws Error naming each field that is missing or malformed */

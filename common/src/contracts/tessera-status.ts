@@ -6,16 +6,16 @@ import type { JvmFacts } from './jvm.ts';
 export type DatabaseState =
   | { readonly state: 'reachable' }
   | { readonly state: 'unreachable'; readonly message: string }
-  /** It is read and takes nothing new: a full disk, most of all. */
+  /** The database can be read but not written, usually because its disk is full. */
   | { readonly state: 'readOnly'; readonly message: string }
-  /** The transaction manager does not answer, or in words that are not known. */
+  /** Tessera did not respond, or its response was not recognized. */
   | { readonly state: 'unknown'; readonly message: string };
 
-/** A certificate by what tells it from others. */
+/** Identifies a certificate. */
 export interface CertificateFacts {
   /** RFC 3339. */
   readonly notAfter: string;
-  /** Of the DER, hex. */
+  /** SHA-256 of the DER encoding, hex. */
   readonly sha256: string;
 }
 
@@ -24,30 +24,30 @@ export interface NamedPeer {
   readonly url: string;
 }
 
-/** Another transaction manager, as seen from ours. `reachable`: it answered over mutual TLS, at both ends. */
+/** State of a peer Tessera. `reachable` means that it responded over mutual TLS that both sides accepted. */
 export interface PeerStatus extends NamedPeer {
   readonly reachable: boolean;
-  /** Why not. */
+  /** Reason why the peer is unreachable. */
   readonly error?: string;
-  /** When its certificate ends, RFC 3339. */
+  /** Expiry of the peer's certificate, RFC 3339. */
   readonly certificateExpiresAt?: string;
 }
 
-/** The answer of `GET /status` beside Tessera. */
+/** Response of the Tessera sidecar's `GET /status`. */
 export interface TesseraStatus {
   /** RFC 3339. */
   readonly time: string;
   readonly reachable: boolean;
   readonly version?: string;
-  /** Public keys that this transaction manager answers for, base64. */
+  /** Base64 public keys that this Tessera serves. */
   readonly publicKeys?: readonly string[];
-  /** It answers, has its keys, was told of the others, and reaches its database. */
+  /** Whether Tessera responds, has its keys, has been given its peers, and reaches its database. */
   readonly ready: boolean;
-  /** Public keys that it should answer for, and does not. */
+  /** Expected public keys that Tessera does not serve. */
   readonly missingKeys: readonly string[];
   readonly database: DatabaseState;
   readonly peers: readonly PeerStatus[];
-  /** `served`: what its P2P server shows; `file`: what it would show after a restart. */
+  /** `served` is the certificate that the P2P server presents. `file` is the one it would present after a restart. */
   readonly certificate: { readonly file: CertificateFacts; readonly served?: CertificateFacts };
   readonly jvm: JvmFacts;
   /** Absent before the first check, and from an older sidecar. */

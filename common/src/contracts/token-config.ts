@@ -3,13 +3,13 @@ import { z } from 'zod';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 
 const file = z.string().startsWith('/');
-/** PKCS#11 gives labels of tokens 32 bytes; those of keys have no bound. */
+/** PKCS#11 limits token labels to 32 bytes. It does not limit key labels. */
 const label = z.string().min(1).max(32);
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/);
 const key = z.strictObject({
   name: z.string().min(1),
   label: z.string().min(1).max(64),
-  /** A key that was made before: it is looked for, and never made anew. */
+  /** Address of a previously generated key. That key is looked up and never generated again. */
   address: address.optional(),
 });
 /** Only an account key can be imported. */
@@ -19,7 +19,7 @@ const keys = z.array(key).min(1);
 const serial = z.string().max(16);
 const token = z.strictObject({
   label,
-  /** A device's token with this serial number; absent: the only one with this label. */
+  /** Serial number of the token. If absent, the label must be unique. */
   serial: serial.optional(),
   keys,
 });
@@ -30,33 +30,36 @@ const knownAccount = z.strictObject({
   id: z.string(),
   address,
   publicKey: z.templateLiteral(['0x04', z.string()]),
-  /** As the previous token reported them. */
+  /** Attributes as the previous token reported them. */
   attributes: z.custom<HsmKeyAttributes>((value) => typeof value === 'object' && value !== null),
   restored: z.boolean().optional(),
   /** False for a key that is retired or no longer in `spec.keys`. */
   required: z.boolean(),
 });
 
-/** What the replacement tokens must hold. Their serials are `account.serial` and `service.serial`. */
+/** Keys that the replacement tokens must hold. The tokens' serials are `account.serial` and `service.serial`. */
 const replacement = z.strictObject({
   declared: z.array(z.strictObject({ from: serial, to: serial })).min(1),
   earlierSerials: z.array(serial),
   accounts: z.array(knownAccount),
   serviceAddress: address,
-  /** Public half, PEM; absent where the previous token had none. */
+  /** Public key in PEM. Absent if the previous token had none. */
   sealingKey: z.string().optional(),
 });
 
-/** What `token-init` makes: two tokens or two users of one, so that the sidecar's own PIN opens no account. */
+/**
+ * Configuration of `token-init`. It uses two tokens, or two users of one token, so that the service PIN unlocks no
+ * account.
+ */
 export const tokenConfigSchema = z.strictObject({
   modulePath: file,
   /**
-   * SoftHSM: the tokens are made, too, and travel packed. Absent: a device, whose administrator has made the tokens; keys
-   * are made there.
+   * With SoftHSM, the Job also creates the tokens and packs them into an archive. If absent, the HSM administrator has
+   * created the tokens and the Job only generates keys.
    */
   softhsm: z
     .strictObject({
-      /** A memory volume; holds the tokens only until they are packed. */
+      /** Memory volume that holds the tokens until they are packed. */
       directory: file,
       securityOfficerPinFile: file,
     })
@@ -64,16 +67,16 @@ export const tokenConfigSchema = z.strictObject({
   pins: z.strictObject({ serviceFile: file, accountFile: file }),
   /** `keys` are in the order of the HsmSigner's `spec.keys`; error messages name entries by index. */
   account: token.extend({ keys: z.array(accountKey).min(1) }),
-  /** `sealing`: the key pair that seals keys of transaction managers is wanted, too. */
+  /** `sealing` also requests the key pair that seals Tessera keys. */
   service: token.extend({ sealing: z.boolean().default(false) }),
-  /** New keys may be exported under a wrapping key. */
+  /** Whether new keys may be exported under a wrapping key. */
   exportable: z.boolean().optional(),
   /** Present while a declared replacement has not been accepted. */
   replacement: replacement.optional(),
-  /** The Secret that receives `token.json`, and with SoftHSM `token.tar.gz`; it must exist. */
+  /** Existing Secret that receives `token.json` and, with SoftHSM, `token.tar.gz`. */
   secret: z.strictObject({ namespace: z.string().min(1), name: z.string().min(1) }),
   apiServer: z.strictObject({
-    /** Absent: the address that Kubernetes gives every container. */
+    /** Defaults to the in-cluster address from the container's environment. */
     url: z.url().optional(),
     tokenFile: file,
     caFile: file,
@@ -81,7 +84,7 @@ export const tokenConfigSchema = z.strictObject({
 });
 
 export type TokenConfig = z.infer<typeof tokenConfigSchema>;
-/** What config.json may look like: everything with a default is optional. */
+/** Content of config.json before defaults are applied. */
 export type TokenConfigInput = z.input<typeof tokenConfigSchema>;
 
 /** @throws Error naming each field that is missing or malformed */

@@ -1,4 +1,7 @@
-/** Exit code of `token-init` when the token refused a PIN. Tokens lock after a few: the Job must not try again by itself. */
+/**
+ * Exit code of `token-init` when the token refused a PIN. Tokens lock after a few wrong PINs, so the Job must not
+ * retry.
+ */
 export const EXIT_PIN_REFUSED = 64;
 
 /** Start of the termination message of `token-init` when it refused an imported key. */

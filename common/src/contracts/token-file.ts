@@ -1,11 +1,11 @@
 import type { HsmKey, SealingKey } from './hsm-keys.ts';
 
-/** A key as token.json lists it: what the token says, and the name it has in the HsmSigner. */
+/** A key in token.json: its attributes from the token, and its name in the HsmSigner. */
 export interface TokenKey extends HsmKey {
   readonly name: string;
-  /** The key was accepted as restored from a backup, so its attributes look like those of an imported key. */
+  /** Whether the key was accepted as restored from a backup. Its attributes then resemble those of an imported key. */
   readonly restored?: boolean | undefined;
-  /** The key was no longer in use when the token was replaced, and the replacement does not have it. */
+  /** Whether the replacement token lacks this key, which was no longer in use at the time. */
   readonly absent?: boolean | undefined;
 }
 
@@ -35,17 +35,17 @@ export interface TokenRecord {
   readonly keys: readonly TokenKey[];
 }
 
-/** `refused`: the device makes no such key; keys of transaction managers cannot be sealed with it. */
+/** `refused` means that the HSM cannot generate a sealing key, so Tessera keys cannot be sealed with it. */
 export type SealingRecord =
   | ({ readonly kind: 'made' } & SealingKey)
   | { readonly kind: 'refused'; readonly message: string };
 
 export interface ServiceTokenRecord extends TokenRecord {
-  /** Absent in files that were written before there were sealed keys. */
+  /** Absent in files written before sealed keys were introduced. */
   readonly sealing?: SealingRecord;
 }
 
-/** `token.json`: nothing in it is secret. The account token stands at the top, the service token in a field of its own. */
+/** Content of `token.json`, which holds no secrets. The top-level fields describe the account token. */
 export interface TokenFile extends TokenRecord {
   readonly version: 1;
   readonly service: ServiceTokenRecord;
@@ -56,7 +56,7 @@ export interface TokenFile extends TokenRecord {
 export interface WantedKey {
   readonly name: string;
   readonly label: string;
-  /** A key that was made before: it is looked for, and never made anew. */
+  /** Address of a previously generated key. That key is looked up and never generated again. */
   readonly address?: string | undefined;
   /** The key's entry in the HsmSigner, such as `spec.keys[1]`. Only account keys have one, and only they can be imported. */
   readonly field?: string;
@@ -64,7 +64,7 @@ export interface WantedKey {
   readonly imported?: { readonly address: string } | undefined;
 }
 
-/** The serial after all changes. Applying them to their own result changes nothing more. */
+/** Returns the serial after all changes. Idempotent: applying the changes to the result leaves it unchanged. */
 export function finalSerial(serial: string, changes: readonly SerialChange[]): string {
   return changes.reduce((current, { from, to }) => (current === from ? to : current), serial);
 }

@@ -1,7 +1,7 @@
 import { decodeRlp, encodeRlp, keccak256, type RlpStructuredData, toBeHex } from 'ethers';
 import { ISTANBUL_MIX_HASH } from './genesis.ts';
 
-/** A block as `eth_getBlockByNumber` gives it, with its transactions. */
+/** Result of `eth_getBlockByNumber`, with transactions. */
 export interface RpcBlock {
   readonly number: string;
   readonly hash: string;
@@ -12,7 +12,6 @@ export interface RpcBlock {
   readonly [field: string]: unknown;
 }
 
-/** A transaction as the node gives it. */
 export interface RpcTransaction {
   readonly hash: string;
   readonly type?: string;
@@ -20,7 +19,7 @@ export interface RpcTransaction {
   readonly [field: string]: unknown;
 }
 
-/** What the node gave is not what its hash says. */
+/** A block or transaction from the node does not match its hash. */
 export class BlockMismatch extends Error {
   override name = 'BlockMismatch';
 }
@@ -29,14 +28,14 @@ const HEADER = [
   ...['parentHash', 'sha3Uncles', 'miner', 'stateRoot', 'transactionsRoot', 'receiptsRoot', 'logsBloom'],
   ...['*difficulty', '*number', '*gasLimit', '*gasUsed', '*timestamp', 'extraData', 'mixHash', 'nonce'],
 ] as const;
-/** Of headers after London, which GoQuorum does not have and other nodes do. */
+/** Header fields from London onwards. GoQuorum does not have them, but other clients do. */
 const LATER = [
   ...['*baseFeePerGas', 'withdrawalsRoot', '*blobGasUsed', '*excessBlobGas', 'parentBeaconBlockRoot', 'requestsHash'],
 ] as const;
 
 /**
- * The block in the RLP that `geth export` writes and `geth import` reads.
- * @throws BlockMismatch when header or a transaction is not that of its hash, or is of a kind that cannot be written.
+ * Encodes a block in the RLP format that `geth export` writes and `geth import` reads.
+ * @throws BlockMismatch when the header or a transaction does not match its hash, or has an unsupported type
  */
 export function blockRlp(block: RpcBlock): string {
   const header = headerFields(block);
@@ -60,7 +59,10 @@ function headerFields(block: RpcBlock): string[] {
   });
 }
 
-/** Under Istanbul the hash does not cover the seals, nor under QBFT the round: validators sign it before these are known. */
+/**
+ * An Istanbul block hash excludes the committed seals and, under QBFT, the round, because validators sign it before
+ * those are known.
+ */
 function headerHash({ mixHash, extraData }: RpcBlock, fields: readonly string[]): string {
   if (mixHash !== ISTANBUL_MIX_HASH) return keccak256(encodeRlp([...fields]));
   const filtered = withoutSeals(extraData);
@@ -85,7 +87,7 @@ function decoded(data: string): RlpStructuredData[] | undefined {
   }
 }
 
-/** Legacy transactions stand in a block as lists, those of EIP-2718 as strings. */
+/** A block contains legacy transactions as RLP lists and EIP-2718 transactions as byte strings. */
 function transactionField(transaction: RpcTransaction): RlpStructuredData {
   const { type = '0x0', hash } = transaction;
   const of = (field: string) => (transaction[field] ?? '0x') as string;
@@ -116,7 +118,7 @@ function accessList({ accessList: list = [] }: RpcTransaction): RlpStructuredDat
   return entries.map(({ address, storageKeys }) => [address, storageKeys]);
 }
 
-/** Numbers in RLP have no leading zeros, and zero is nothing. */
+/** RLP numbers have no leading zeros, and zero is the empty string. */
 function quantity(value: string): string {
   const digits = value.replace(/^0x0*/, '');
   return `0x${digits.length % 2 === 1 ? '0' : ''}${digits}`;

@@ -17,7 +17,7 @@ const declared = {
   maxCodeSizeConfig: [{ block: 0, size: 64 }],
   qbft,
 };
-/** What GoQuorum 24.4.1 reports for it: it adds what is not set. */
+/** The configuration as GoQuorum 24.4.1 reports it, with defaults added. */
 const reported = {
   ...declared,
   maxCodeSize: 0,
@@ -26,34 +26,44 @@ const reported = {
   qbft: { ...qbft, validators: null, validatorcontractaddress: `0x${'0'.repeat(40)}` },
 };
 
-describe('the configuration that a node reports', () => {
+describe('configurationDifferences', () => {
   it.each<[string, object, object, string[]]>([
-    ['as declared', {}, {}, []],
-    ['another block period', {}, { qbft: { ...reported.qbft, blockperiodseconds: 3 } }, ['qbft.blockperiodseconds']],
+    ['finds no difference when the node runs the declared configuration', {}, {}, []],
     [
-      'no cap of the time-outs',
+      'finds a different block period',
+      {},
+      { qbft: { ...reported.qbft, blockperiodseconds: 3 } },
+      ['qbft.blockperiodseconds'],
+    ],
+    [
+      'finds a missing timeout cap',
       {},
       { qbft: { ...reported.qbft, maxRequestTimeoutSeconds: undefined } },
       ['qbft.maxRequestTimeoutSeconds'],
     ],
-    ['a fork more, from the start', {}, { berlinBlock: 0 }, ['berlinBlock']],
-    ['a fork less', { berlinBlock: 0 }, {}, ['berlinBlock']],
-    ['another chain', {}, { chainId: 1337 }, ['chainId']],
+    ['finds an extra fork at block 0', {}, { berlinBlock: 0 }, ['berlinBlock']],
+    ['finds a missing fork', { berlinBlock: 0 }, {}, ['berlinBlock']],
+    ['finds a different chain ID', {}, { chainId: 1337 }, ['chainId']],
     [
-      'a transition that it does not know',
+      'finds a transition that the node lacks',
       { transitions: [{ block: 100, blockperiodseconds: 3 }] },
       {},
       ['transitions'],
     ],
-    ['the same in another notation', { chainId: '0x1450a', TxnSizeLimit: 128, txnSizeLimit: 128 }, {}, []],
-    ['a key that GoQuorum ignores', { londonBlock: 0 }, {}, []],
+    [
+      'ignores a different notation of the same values',
+      { chainId: '0x1450a', TxnSizeLimit: 128, txnSizeLimit: 128 },
+      {},
+      [],
+    ],
+    ['ignores a key that GoQuorum ignores', { londonBlock: 0 }, {}, []],
   ])('%s', (_, ours, theirs, differences) => {
     const one = JSON.parse(JSON.stringify({ ...declared, ...ours }));
     const other = JSON.parse(JSON.stringify({ ...reported, ...theirs }));
     expect(configurationDifferences(one, other)).toEqual(differences);
   });
 
-  it('reads transitions as GoQuorum writes them out', () => {
+  it('compares transitions in the form that GoQuorum reports them', () => {
     const zero = `0x${'00'.repeat(20)}`;
     const declared = { transitions: [{ block: 9, blockperiodseconds: 3, epochlength: 0 }] };
     const written = (change: object) => ({

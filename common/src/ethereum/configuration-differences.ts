@@ -11,8 +11,8 @@ export interface SettingDifference {
 }
 
 /**
- * The paths of the settings in which two effective configurations differ; a list counts as one setting. The genesis hash does not cover them,
- * so nodes that differ still connect.
+ * Lists the paths of the settings in which two effective configurations differ. A list counts as one setting. The
+ * genesis hash does not cover these settings, so nodes that differ still connect.
  * @param declared `config` of genesis.json
  * @param reported `protocols.eth.config` of `admin_nodeInfo`, or the configuration in a chain database
  */
@@ -20,7 +20,7 @@ export function configurationDifferences(declared: JsonObject, reported: JsonObj
   return [...new Set(settingDifferences(declared, reported).map(({ setting }) => setting.replace(/\[.*/, '')))].sort();
 }
 
-/** The differences of `configurationDifferences` with their values, down to the entries of lists. */
+/** Like `configurationDifferences`, but with the values and down to single list entries. */
 export function settingDifferences(declared: JsonObject, found: JsonObject): SettingDifference[] {
   return differences('', effectiveConfiguration(declared).config, effectiveConfiguration(found).config);
 }

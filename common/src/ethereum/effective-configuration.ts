@@ -7,10 +7,10 @@ export interface SettingsFrom {
   /** Set when a transition or `testQBFTBlock` has selected QBFT. */
   readonly algorithm?: 'QBFT' | undefined;
   readonly blockPeriodSeconds: number;
-  /** Absent: empty blocks follow the block period. */
+  /** If absent, empty blocks follow the block period. */
   readonly emptyBlockPeriodSeconds?: number | undefined;
   readonly requestTimeoutSeconds: number;
-  /** Absent: the round timeout doubles without limit. */
+  /** If absent, the round timeout doubles without limit. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
   readonly epochLength: number;
 }
@@ -22,7 +22,10 @@ export interface TimingFlags {
 }
 
 export interface EffectiveConfiguration {
-  /** Equal for a genesis.json, the database initialized from it, and `admin_nodeInfo` of a node that runs on it. */
+  /**
+   * Normalized, so that it is equal for a genesis.json, the database initialized from it, and `admin_nodeInfo` of a
+   * node that runs on it.
+   */
   readonly config: ChainConfig;
   /** The section that selects the consensus engine. Raft has none. */
   readonly section: 'clique' | 'istanbul' | 'ibft' | 'qbft' | undefined;
@@ -32,11 +35,11 @@ export interface EffectiveConfiguration {
   readonly consensus: readonly SettingsFrom[];
   /** The settings that flags decide at block 0, because the genesis does not. */
   readonly fromFlags: readonly (keyof TimingFlags)[];
-  /** Privacy enhancements are enabled at some block. */
+  /** Whether privacy enhancements are enabled at any block. */
   readonly privacyEnhancements: boolean;
-  /** geth exits at startup unless it is connected to Tessera. */
+  /** Whether geth exits at startup unless it is connected to Tessera. */
   readonly requiresTessera: boolean;
-  /** `geth init` fails on existing data: it compares `2FPlus1Enabled` of past transitions by pointer. */
+  /** Whether `geth init` fails on existing data. It compares `2FPlus1Enabled` of past transitions by pointer. */
   readonly initializesOnce: boolean;
 }
 
@@ -47,7 +50,8 @@ const DEFAULT_TRANSACTION_KB = 64;
 export const DEFAULT_CODE_KB = 24;
 
 /**
- * The configuration that GoQuorum 24.4.1 runs with: defaults applied, ignored keys dropped, transitions resolved.
+ * Computes the configuration that GoQuorum 24.4.1 runs with: defaults applied, ignored keys dropped, transitions
+ * resolved.
  * @param written `config` of a genesis.json, of a chain database, or of `admin_nodeInfo`
  */
 export function effectiveConfiguration(written: JsonObject, flags: TimingFlags = {}): EffectiveConfiguration {
@@ -105,7 +109,8 @@ function withDefaults({ maxCodeSize, maxCodeSizeChangeBlock = 0, ...config }: Ch
       emptyblockperiodseconds: section.emptyblockperiodseconds || undefined,
       maxRequestTimeoutSeconds: section.maxRequestTimeoutSeconds || undefined,
     };
-  // Old databases store the limit as maxCodeSize. Nodes also report the current limit there, whatever has set it.
+  // Old databases store the limit as maxCodeSize. Nodes also report the current limit there, whichever setting defined
+  // it.
   const legacyCodeSize =
     (maxCodeSize ?? DEFAULT_CODE_KB) !== DEFAULT_CODE_KB &&
     !config.transitions?.some((transition) => transition.contractsizelimit);
@@ -122,7 +127,7 @@ function withDefaults({ maxCodeSize, maxCodeSizeChangeBlock = 0, ...config }: Ch
   };
 }
 
-/** The consensus section, `testQBFTBlock` and the transitions as one list of transitions, ordered by block. */
+/** Merges the consensus section, `testQBFTBlock` and the transitions into one list of transitions, ordered by block. */
 export function consensusChanges({ istanbul, ibft, qbft, transitions = [] }: ChainConfig): Transition[] {
   const section = istanbul ? { epochlength: istanbul.epoch } : (ibft ?? qbft);
   return [{ ...section, block: 0 }, { block: istanbul?.testQBFTBlock, algorithm: 'qbft' }, ...transitions]
@@ -143,7 +148,7 @@ function resolve(changes: readonly Transition[], flags: TimingFlags): SettingsFr
   return steps;
 }
 
-/** 0 removes the empty block period and the timeout cap. */
+/** Applies a transition. A value of 0 removes the empty block period or the timeout cap. */
 function changed(before: SettingsFrom, change: Transition): SettingsFrom {
   const empty = change.emptyblockperiodseconds ?? before.emptyBlockPeriodSeconds;
   const cap = change.maxRequestTimeoutSeconds ?? before.maxRequestTimeoutSeconds;
@@ -164,8 +169,9 @@ function changed(before: SettingsFrom, change: Transition): SettingsFrom {
 export const PRIVACY_ENHANCEMENTS = { block: 0, privacyEnhancementsEnabled: true } as const;
 
 /**
- * The same chain rules in a form that lets a node start without Tessera. `geth init` accepts the change on existing data, and the fork ID stays the same.
- * @returns `config` itself when there is no such form: geth refuses a new transition before past ones.
+ * Rewrites the chain rules in an equivalent form that lets a node start without Tessera. `geth init` accepts the change
+ * on existing data, and the fork ID stays the same.
+ * @returns `config` itself when there is no such form, because geth refuses a new transition before past ones
  */
 export function withoutTesseraRequirement(config: ChainConfig): ChainConfig {
   if (config.privacyEnhancementsBlock !== 0 || config.transitions) return config;

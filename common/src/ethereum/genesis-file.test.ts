@@ -40,7 +40,7 @@ describe('a genesis file', () => {
     expect(decodeGenesisFile(gzipSync(file))).toBe(text);
   });
 
-  it('may have 8 MiB, in UTF-16 too, and no byte more', () => {
+  it('is limited to exactly 8 MiB, also in UTF-16', () => {
     const largest = '{}'.padEnd(MAX_GENESIS_BYTES);
     expect(decodeGenesisFile(gzipSync(largest))).toHaveLength(8 * MIB);
     expect(decodeGenesisFile(gzipSync(utf16le(`\uFEFF${largest}`)))).toHaveLength(8 * MIB);
@@ -52,20 +52,20 @@ describe('a genesis file', () => {
     expect(() => decodeGenesisFile(Buffer.from(incompressible(1010 * 1024)))).toThrow('1000 KiB');
   });
 
-  it('that unpacks to a gigabyte is refused before its end is read', () => {
+  it('is refused early if it would unpack to a gigabyte', () => {
     const members = Array<Buffer>(1000).fill(gzipSync(Buffer.alloc(MIB)));
     const damagedEnd = members[0]!.subarray(0, 20);
     expect(() => decodeGenesisFile(Buffer.concat([...members, damagedEnd]))).toThrow('8 MiB');
   });
 
-  it('that is truncated gzip is reported as damaged', () => {
+  it('is reported as damaged if its gzip is truncated', () => {
     expect(() => decodeGenesisFile(gzipSync(text).subarray(0, 30))).toThrow(/gzip.*damaged/);
   });
 
   it.each([
     ['a byte order mark', '\uFEFF{"a":1}\n', '{"a":1}\n'],
     ['text after the JSON value', '{"a":1}\nEOF\n', '{"a":1}\n'],
-    ['nothing of broken JSON', '{"a":1,}', '{"a":1,}'],
+    ['nothing from broken JSON', '{"a":1,}', '{"a":1,}'],
   ])('loses %s when it is cleaned', (_, given, clean) => {
     expect(cleanGenesis(given)).toBe(clean);
   });

@@ -1,4 +1,4 @@
-/** A genesis.json as users save it and as a ConfigMap stores it. */
+/** Decodes genesis.json files as users save them, and stores them in ConfigMaps. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { memoize } from '../base/memoize.ts';
 import type { KubeObject } from '../kube/types.ts';
@@ -23,7 +23,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /**
- * The text of a genesis file, which may be compressed with gzip.
+ * Decodes a genesis file, which may be compressed with gzip.
  * @throws Error when the file is damaged or exceeds a limit
  */
 export function decodeGenesisFile(file: Uint8Array): string {
@@ -60,7 +60,10 @@ export function cleanGenesis(text: string): string {
   return json;
 }
 
-/** The bytes under a key of a ConfigMap, or under that key with `.gz`. kubectl puts files that are not UTF-8 in `binaryData`. */
+/**
+ * Reads a ConfigMap's bytes under a key, or under that key with `.gz`. kubectl puts files that are not UTF-8 in
+ * `binaryData`.
+ */
 export function configMapFile(configMap: KubeObject, key: string): Buffer | undefined {
   const text: unknown = configMap.data?.[key];
   if (typeof text === 'string') return Buffer.from(text);
@@ -68,7 +71,7 @@ export function configMapFile(configMap: KubeObject, key: string): Buffer | unde
   return typeof binary === 'string' ? Buffer.from(binary, 'base64') : undefined;
 }
 
-/** The genesis in a ConfigMap that the operator wrote; undefined when it is missing or damaged. */
+/** Reads the genesis from a ConfigMap that the operator wrote. Returns undefined if it is missing or damaged. */
 export function storedGenesis(configMap: KubeObject | undefined): string | undefined {
   const text: unknown = configMap?.data?.[GENESIS_KEY];
   if (typeof text === 'string') return text;
@@ -80,7 +83,7 @@ export function storedGenesis(configMap: KubeObject | undefined): string | undef
   }
 }
 
-/** The content of a ConfigMap with these files. genesis.json is compressed when it has more than `maxPlainBytes`. */
+/** Builds a ConfigMap's content from these files. genesis.json is compressed if it exceeds `maxPlainBytes`. */
 export function genesisContent(
   files: Readonly<Record<string, string>>,
   maxPlainBytes: number = MAX_PLAIN_BYTES,

@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
 import { sortedJson } from '../base/canonical-json.ts';
 
-/** A value that JSON can hold. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json | undefined };
 
 /**
- * The text of a genesis or member directory. Keys that are array indexes come first, in numeric order ("9" before "10"), as in any
- * JavaScript object: the checksums of running networks were taken in that order.
+ * Serializes a genesis or member directory. Keys that are array indexes come first in numeric order ("9" before "10"),
+ * as in any JavaScript object. The checksums of running networks depend on that order.
  */
 export function canonicalJson(value: Json): string {
   return JSON.stringify(JSON.parse(sortedJson(value)));

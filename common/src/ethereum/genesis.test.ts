@@ -20,13 +20,13 @@ const parameters: GenesisParameters = {
 };
 
 describe('extraData', () => {
-  it('has the bytes that a QBFT network accepted', () => {
+  it('matches the bytes that a QBFT network accepted', () => {
     expect(extraData('QBFT', addresses)).toBe(
       '0xf87aa00000000000000000000000000000000000000000000000000000000000000000f854941111111111111111111111111111111111111111942222222222222222222222222222222222222222943333333333333333333333333333333333333333944444444444444444444444444444444444444444c080c0',
     );
   });
 
-  it('has the IBFT form: vanity, then validators, an empty seal of 65 bytes, no committed seals', () => {
+  it('encodes IBFT as vanity, validators, an empty 65-byte seal and no committed seals', () => {
     const hex = extraData('IBFT', addresses);
     expect(hex).toMatch(/^0x(00){32}f89af85494(11){20}94(22){20}94(33){20}94(44){20}b841(00){65}c0$/);
     expect((hex.length - 2) / 2).toBe(188);
@@ -47,13 +47,13 @@ describe('extraData', () => {
     expect(() => extraData('QBFT', [addresses[0]!, addresses[0]!])).toThrow('twice');
   });
 
-  it.each(['QBFT', 'IBFT'] as const)('is read back by the import of %s', (algorithm) => {
+  it.each(['QBFT', 'IBFT'] as const)('round-trips through validatorsInExtraData for %s', (algorithm) => {
     expect(validatorsInExtraData(algorithm, extraData(algorithm, addresses))).toEqual(addresses);
   });
 });
 
 describe('createGenesis', () => {
-  it('is the measured recipe', () => {
+  it('produces the genesis that was tested with GoQuorum', () => {
     const genesis = JSON.parse(createGenesis(parameters).json);
     expect(genesis).toEqual({
       config: {
@@ -95,7 +95,7 @@ describe('createGenesis', () => {
     });
   });
 
-  it('turns Berlin on only where no private transactions are used', () => {
+  it('enables Berlin only without private transactions', () => {
     const config = (privacy: boolean) => JSON.parse(createGenesis({ ...parameters, privacy }).json).config;
     expect(config(true)).not.toHaveProperty('berlinBlock');
     expect(config(false).berlinBlock).toBe(0);
@@ -107,7 +107,7 @@ describe('createGenesis', () => {
     expect(config).not.toHaveProperty('qbft');
   });
 
-  it('writes accounts with wei of any size', () => {
+  it('encodes balances beyond 2^53 wei', () => {
     const { alloc } = JSON.parse(
       createGenesis({
         ...parameters,
@@ -123,7 +123,7 @@ describe('createGenesis', () => {
     expect(alloc).toEqual({ [addresses[0]!]: { balance: '0x33b2e3c9fd0803ce8000000', nonce: '0x3', code: '0x6000' } });
   });
 
-  it('gives equal bytes for equal parameters and hashes of exactly them', () => {
+  it('is deterministic, and hashes exactly the bytes that it returns', () => {
     const first = createGenesis(parameters);
     const second = createGenesis({ ...parameters, validators: [...addresses].reverse() });
     expect(second).toEqual(first);
@@ -131,7 +131,7 @@ describe('createGenesis', () => {
     expect(first.configHash).toBe(sha256Hex(canonicalJson(JSON.parse(first.json).config)));
   });
 
-  it('changes configHash with consensus settings, which the block hash would not show', () => {
+  it('changes configHash with consensus settings, which the block hash does not cover', () => {
     expect(createGenesis({ ...parameters, blockPeriodSeconds: 3 }).configHash).not.toBe(
       createGenesis(parameters).configHash,
     );

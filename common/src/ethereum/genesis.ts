@@ -13,7 +13,7 @@ export interface GenesisAccount {
   readonly storage?: Readonly<Record<string, string>> | undefined;
 }
 
-/** All that a created genesis depends on: equal parameters give equal bytes. */
+/** Inputs of a new genesis. Equal parameters produce equal bytes. */
 export interface GenesisParameters {
   readonly chainId: number;
   readonly algorithm: 'QBFT' | 'IBFT';
@@ -24,9 +24,12 @@ export interface GenesisParameters {
   readonly emptyBlockPeriodSeconds?: number | undefined;
   /** Decimal string. */
   readonly gasLimit: string;
-  /** By address, 0x and 40 hex digits. */
+  /** Keyed by address, 0x and 40 hex digits. */
   readonly alloc: Readonly<Record<string, GenesisAccount>>;
-  /** Private transactions are used: no Berlin, because a private call that writes storage panics every party node under Berlin rules. */
+  /**
+   * Whether private transactions are used. If so, Berlin is omitted, because under its rules a private call that writes
+   * storage panics every party node.
+   */
   readonly privacy: boolean;
   readonly privacyEnhancements?: boolean | undefined;
   /** Validator addresses, 0x and 40 hex digits, any order. */
@@ -35,7 +38,7 @@ export interface GenesisParameters {
   readonly createdAt: string;
 }
 
-/** A genesis as it is stored and compared. */
+/** A genesis with its hashes. */
 export interface Genesis {
   /** Bytes of genesis.json. */
   readonly json: string;
@@ -47,12 +50,12 @@ export interface Genesis {
 
 const ZERO_ADDRESS = `0x${'00'.repeat(20)}`;
 const ZERO_HASH = `0x${'00'.repeat(32)}`;
-/** Keccak of "Istanbul practical byzantine fault tolerance"; a block with another one is no Istanbul block. */
+/** The mixHash that identifies an Istanbul block: the tail of "practical byzantine fault tolerance" in ASCII. */
 export const ISTANBUL_MIX_HASH = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';
 
 /**
- * The genesis of a new network, by the recipe that was measured with GoQuorum 24.4.1.
- * @throws Error when a number has no valid form or there is no validator; admission refuses such a resource before.
+ * Creates the genesis of a new network, with settings tested on GoQuorum 24.4.1.
+ * @throws Error for an invalid number or an empty validator set, both of which admission refuses earlier
  */
 export function createGenesis(parameters: GenesisParameters): Genesis {
   const config = chainConfig(parameters);
@@ -76,9 +79,10 @@ export function createGenesis(parameters: GenesisParameters): Genesis {
 }
 
 /**
- * extraData of block 0.
- * QBFT: RLP([32 zero bytes, [address…], [] (no vote), 0 (round), [] (seals)]). IBFT: 32 zero bytes, then RLP([[address…], 65 zero bytes, []]).
- * Order does not matter to the node; addresses are sorted so that the result is the same for the same set.
+ * Encodes the extraData of block 0.
+ * QBFT: RLP([32 zero bytes, [address…], [] (no vote), 0 (round), [] (seals)]).
+ * IBFT: 32 zero bytes, then RLP([[address…], 65 zero bytes, []]).
+ * The node ignores the order of addresses. They are sorted so that the result is deterministic.
  */
 export function extraData(algorithm: 'QBFT' | 'IBFT', validators: readonly string[]): string {
   if (validators.length === 0) throw new Error('a genesis needs at least one validator');

@@ -14,7 +14,7 @@ export interface DecodeNotes {
   readonly ignored: string[];
 }
 
-/** Returns undefined for a value that Go treats as unset. */
+/** Decodes one value. Returns undefined for a value that Go treats as unset. */
 export type Decoder<T> = (value: Json, path: string, notes: DecodeNotes) => T | undefined;
 export type Decoded<D> = D extends Decoder<infer T> ? T : never;
 
@@ -50,7 +50,7 @@ export function quantity(bits: 64n | 256n): Decoder<string> {
   };
 }
 
-/** A field that is not a pointer in Go: its zero value is the same as no value. */
+/** Decodes a field that is not a pointer in Go, so that its zero value means unset. */
 export function nonZero<T>(decode: Decoder<T>): Decoder<T> {
   return (value, path, notes) => {
     const decoded = decode(value, path, notes);
@@ -81,7 +81,7 @@ export function map<T>(decodeKey: Decoder<string>, decode: Decoder<T>): Decoder<
 }
 
 /**
- * Keys match in any case, and the last match wins. `null` is no value.
+ * Decodes a Go struct. Keys match case-insensitively, the last match wins, and `null` means unset.
  * @param required an example value for each field that must be present
  */
 export function struct<F extends Record<string, Decoder<unknown>>>(

@@ -43,7 +43,7 @@ describe('the effective configuration', () => {
     expect(read(file(config)).effective).toEqual(read(file({})).effective);
   });
 
-  it('is the same for a genesis with a byte order mark, and so is its hash', () => {
+  it('is unaffected by a byte order mark, as is the genesis hash', () => {
     expect(read(`\uFEFF${file({})}`)).toEqual(read(file({})));
   });
 
@@ -88,7 +88,7 @@ describe('the effective configuration', () => {
   });
 });
 
-describe('verdicts', () => {
+describe('the verdict list', () => {
   it.each<[string, object, object, RegExp]>([
     ['multiple private states', { isMPS: true }, {}, /^Fatal config.isMPS: /],
     ['a quoted chain ID', { chainId: '4242' }, {}, /^Fatal config.chainId: .*quotes/],
@@ -133,23 +133,23 @@ describe('verdicts', () => {
       /^Risky config.qbft.beneficiaryMode: /,
     ],
     ['isQuorum false', { isQuorum: false }, {}, /^Risky config.isQuorum: /],
-  ])('name %s and nothing else', (_, config, header, finding) => {
+  ])('reports only %s', (_, config, header, finding) => {
     expect(findings(read(file(config, header)))).toEqual([expect.stringMatching(finding)]);
   });
 
-  it('ask for the block period that a flag used to set, until it is declared', () => {
+  it('requests the block period that a flag used to set, until it is declared', () => {
     const text = file(istanbul(), ibftHeader);
     expect(findings(read(text)).join()).toMatch(/"invalid timestamp".*spec.geth.blockPeriodSeconds/);
     expect(findings(read(text, { blockPeriodSeconds: 5 })).join()).not.toContain('blockperiodseconds');
   });
 
-  it('judge the declared gas limit instead of that of block 0', () => {
+  it('assesses the declared gas limit instead of that of block 0', () => {
     const text = file({}, { gasLimit: '0xE0000000' });
     expect(findings(read(text))).toEqual([expect.stringMatching(/^Risky gasLimit/)]);
     expect(findings(read(text, { gasLimit: '10000000' }))).toEqual([]);
   });
 
-  it('stay few when a mistake repeats in every account', () => {
+  it('is capped when a mistake repeats in every account', () => {
     const accounts = Array.from({ length: 500 }, (_, index) => [String(index).padStart(40, '0'), { balance: 1 }]);
     expect(findings(read(file({}, { alloc: Object.fromEntries(accounts) })))).toHaveLength(20);
   });

@@ -31,14 +31,14 @@ const GAS_LIMIT_SAFE = 100_000_000;
 /** One mistake can repeat in every account of `alloc`. */
 const MAX_NOTES = 20;
 
-/** Why a network with another consensus algorithm cannot be imported. */
+/** Explanations of why networks with these consensus algorithms cannot be imported. */
 export const UNSUPPORTED = {
   Raft: 'Raft is not supported: it tolerates no faulty member, the operator manages validators through the QBFT and IBFT API, and GoQuorum cannot convert a Raft chain',
   Clique:
     'Clique is not supported: its blocks are not final, the operator manages validators through the QBFT and IBFT API, and GoQuorum cannot convert a Clique chain',
 } as const;
 
-/** The verdicts on a parsed genesis.json. `config`, `algorithm` and `validators` are those of `document`. */
+/** Assesses a parsed genesis.json. `config`, `algorithm` and `validators` must come from `document`. */
 export function verdictsOf(
   document: JsonObject,
   config: JsonObject,

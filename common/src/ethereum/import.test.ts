@@ -46,7 +46,7 @@ function verdict(genesis: ImportedGenesis, setting: string): string | undefined 
 }
 
 describe('an imported genesis', () => {
-  it('that this operator made has no verdict but Safe, and the same hashes', () => {
+  it('has only Safe verdicts and the same hashes if this operator created it', () => {
     const genesis = parseImportedGenesis(created.json);
     if (genesis.kind !== 'genesis') throw new Error(genesis.message);
     expect(genesis).toMatchObject({
@@ -70,9 +70,9 @@ describe('an imported genesis', () => {
 
   it.each([
     ['not JSON', '{'],
-    ['no object', '[]'],
-    ['no config', '{"alloc":{}}'],
-    ['no chain id', '{"config":{"qbft":{}}}'],
+    ['not an object', '[]'],
+    ['missing config', '{"alloc":{}}'],
+    ['missing a chain ID', '{"config":{"qbft":{}}}'],
   ])('is refused when it is %s', (_, text) => {
     expect(parseImportedGenesis(text).kind).toBe('invalid');
   });
@@ -93,7 +93,7 @@ describe('an imported genesis', () => {
     ['Berlin', { config: { berlinBlock: 0 } }, 'config.berlinBlock', 'Risky'],
     ['privacy enhancements', { config: { privacyEnhancementsBlock: 0 } }, 'config.privacyEnhancementsBlock', 'Risky'],
     [
-      'half a precompile',
+      'a privacy precompile without privacy enhancements',
       { config: { transitions: [{ block: 5, privacyPrecompileEnabled: true }] } },
       'config.transitions',
       'Fatal',
@@ -119,7 +119,7 @@ describe('an imported genesis', () => {
     ['milliseconds', qbft({ requesttimeoutseconds: 10000 }), 'requesttimeoutseconds', 'requestTimeoutSeconds: 10'],
     ['a short time-out', qbft({ requesttimeoutseconds: 2 }), 'requesttimeoutseconds', 'requestTimeoutSeconds: 4'],
   ])(
-    'with %s is told which field of a transition ends it, and one that has such a transition is safe',
+    'with %s names the transition field that fixes it, and is Safe with that transition',
     (_, patch, setting, field) => {
       const found = (genesis: ImportedGenesis) =>
         genesis.verdicts.find((candidate) => candidate.setting === `config.qbft.${setting}`);
@@ -134,7 +134,7 @@ describe('an imported genesis', () => {
     },
   );
 
-  it('of IBFT never has a cap, until it becomes QBFT', () => {
+  it('has no timeout cap under IBFT until a transition to QBFT', () => {
     const ibft = { qbft: null, ibft: { maxRequestTimeoutSeconds: 30 } };
     const [cap, data] = ['config.ibft.maxRequestTimeoutSeconds', extraData('IBFT', addresses)];
     expect(verdict(imported({ extraData: data, config: ibft }), cap)).toBe('Risky');
@@ -145,7 +145,7 @@ describe('an imported genesis', () => {
   it.each([
     ['QBFT', 'Risky'],
     ['IBFT', 'Safe'],
-  ] as const)('of %s with validators whose turns change with a restart is %s', (algorithm, expected) => {
+  ] as const)('under %s, with validators whose proposer order changes on restart, is %s', (algorithm, expected) => {
     const validators = ['0xc39677f5f47d5fe65ab24e66750e8fca127c15be', '0xdbc23ae43a150ff8884b02cea117b22d1c3b9796'];
     const genesis = imported({
       config: algorithm === 'IBFT' ? { qbft: null, istanbul: { epoch: 30000, policy: 0 } } : {},
@@ -154,12 +154,12 @@ describe('an imported genesis', () => {
     expect(verdict(genesis, 'extraData')).toBe(expected);
   });
 
-  it('is read with keys in any case, as the node reads it', () => {
+  it('is read with case-insensitive keys, as GoQuorum does', () => {
     const genesis = imported(qbft({ maxRequestTimeoutSeconds: null, MaxRequestTimeoutSeconds: 30 }));
     expect(verdict(genesis, 'config.qbft.maxRequestTimeoutSeconds')).toBe('Safe');
   });
 
-  it('of the istanbul form of IBFT gives its validators', () => {
+  it('yields its validators when IBFT uses the istanbul section', () => {
     const genesis = imported({
       config: { qbft: null, istanbul: { epoch: 30000, policy: 0 } },
       extraData: extraData('IBFT', addresses),

@@ -18,23 +18,23 @@ export interface ImportedGenesis {
   readonly chainId: number;
   /** Gas limit of block 0, decimal string. */
   readonly gasLimit: string;
-  /** At block 0. */
+  /** The algorithm at block 0. */
   readonly algorithm: 'QBFT' | 'IBFT' | 'Unknown';
   /** Validators of block 0, lower case, sorted; empty when a contract selects them. */
   readonly validators: readonly string[];
-  /** Of block 0, then of each of its transitions. */
+  /** The settings at block 0, then at each transition. */
   readonly consensus: readonly SettingsFrom[];
   readonly effective: EffectiveConfiguration;
   readonly verdicts: readonly GenesisVerdict[];
 }
 
-/** The text is not a genesis. */
+/** Result for a text that is not a genesis. */
 export interface InvalidGenesis {
   readonly kind: 'invalid';
   readonly message: string;
 }
 
-/** Every reconcile reads the genesis, which can have megabytes. */
+/** Cached because every reconcile reads the genesis, which can be megabytes long. */
 const parsers = memoize((flags) => memoize((text) => parse(text, JSON.parse(flags) as GenesisFlags), 16), 8);
 
 /** Reads a genesis.json. Only a text that is not a genesis is refused; wrong or risky settings become verdicts. */

@@ -3,7 +3,7 @@ import type { Json } from './genesis-json.ts';
 /** A parsed JSON object. */
 export type JsonObject = { readonly [key: string]: Json | undefined };
 
-/** Member of an object by Go's rule for JSON: the exact key, else one that differs in case only. */
+/** Looks up a member as Go's JSON decoder does: the exact key first, then a case-insensitive match. */
 export function member(object: JsonObject, key: string): Json | undefined {
   if (Object.hasOwn(object, key)) return object[key];
   const lower = key.toLowerCase();
@@ -11,7 +11,7 @@ export function member(object: JsonObject, key: string): Json | undefined {
   return found === undefined ? undefined : object[found];
 }
 
-/** A whole number given as number, decimal or 0x-hex string; undefined when it is none or not exactly representable. */
+/** Parses an integer from a number, a decimal string or 0x hex. Returns undefined unless it is a safe integer. */
 export function number(value: Json | undefined): number | undefined {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? value : undefined;
   if (typeof value !== 'string' || !/^(0x[0-9a-fA-F]+|\d+)$/.test(value)) return undefined;

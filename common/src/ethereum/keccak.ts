@@ -1,6 +1,7 @@
 import { createKeccak } from 'hash-wasm';
 
-// one instance, used synchronously from init to digest: ten times as fast as a fresh one, or as any other library here
+// One shared instance, used synchronously from init to digest. That is ten times faster than a fresh instance or the
+// other available libraries.
 const hasher = await createKeccak(256);
 
 /** keccak-256, 32 bytes. */

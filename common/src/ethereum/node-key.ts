@@ -4,7 +4,7 @@ import { getAddress, keccak256 } from 'ethers';
 import { type Memoized, memoize } from '../base/memoize.ts';
 import { ports } from '../base/names.ts';
 
-/** A node's public identity; everything here follows from its key. */
+/** A node's public identity, derived from its key. */
 export interface NodeIdentity {
   /** Uncompressed secp256k1 public key without the leading 04: 128 hex digits, lower case. The user part of an enode URL. */
   readonly publicKey: string;
@@ -14,22 +14,26 @@ export interface NodeIdentity {
   readonly nodeId: string;
 }
 
-/** A node's key as the Secret `<node>-nodekey` holds it. `nodekey` is secret: 64 hex digits, the form geth's `--nodekey` reads. */
+/**
+ * A node key as stored in Secret `<node>-nodekey`. `nodekey` is the private key: 64 hex digits, as geth's `--nodekey`
+ * reads it.
+ */
 export interface NodeKey extends NodeIdentity {
   readonly nodekey: string;
 }
 
 /**
- * Whether GoQuorum puts this address in the same place among others of this kind, however it sorts. A QBFT validator that starts for the first time sorts
- * all validators by bytes; after a restart it sorts them by text, where `B` comes before `a` (24.4.1, `Snapshot.UnmarshalJSON`). Where the two orders differ, a
- * validator that was restarted expects other proposers than the rest, and hardly proposes any more. With letters of one case at the beginning they are the same,
- * but for two addresses whose first four digits are equal: one pair in 65,536.
+ * Whether the address sorts the same by bytes and by checksummed text, relative to other such addresses. A QBFT
+ * validator sorts validators by bytes on its first run, and by text (`B` before `a`) after a restart (GoQuorum 24.4.1,
+ * `Snapshot.UnmarshalJSON`). If the orders differ, a restarted validator expects other proposers than its peers and
+ * rarely proposes. Without lowercase letters in the first four digits the orders agree, unless two addresses share
+ * those digits (one pair in 65,536).
  */
 function sortsAlike(address: string): boolean {
   return !/[a-f]/.test(getAddress(address).slice(2, 6));
 }
 
-/** Makes a new key from the system's random source, with an address that every validator sorts alike. */
+/** Generates a random key whose address sorts the same on every validator. */
 export function generateNodeKey(): NodeKey {
   for (;;) {
     const key = randomNodeKey();
@@ -41,7 +45,7 @@ export function generateNodeKey(): NodeKey {
 }
 
 function randomNodeKey(): NodeKey {
-  // A third faster than ECDH's own generation, which checks the pair that it has just made.
+  // A third faster than ECDH's key generation, which also verifies the new pair.
   const { d, x, y } = generateKeyPairSync('ec', { namedCurve: 'secp256k1' }).privateKey.export({ format: 'jwk' });
   const hex = (part: string | undefined) => Buffer.from(part!, 'base64url').toString('hex').padStart(64, '0');
   const nodekey = hex(d);
@@ -49,10 +53,10 @@ function randomNodeKey(): NodeKey {
 }
 
 /**
- * Identity of an existing key. Results are remembered: every reconcile of a Consortium looks at the keys of all its nodes, and
- * deriving one takes a millisecond.
- * @param nodekey 64 hex digits; a byte order mark and white space around them are accepted.
- * @throws Error without the key in its text, when this is no secp256k1 private key.
+ * Derives the identity of an existing key. Cached, because derivation takes a millisecond and every Consortium
+ * reconcile reads the keys of all its nodes.
+ * @param nodekey 64 hex digits; a byte order mark and surrounding whitespace are accepted
+ * @throws Error if this is not a secp256k1 private key; the message does not contain the key
  */
 export const nodeIdentity: Memoized<NodeIdentity> = memoize(deriveIdentity);
 
@@ -82,8 +86,8 @@ export function gethReadsKey(nodekey: string): boolean {
 }
 
 /**
- * Identity of a public key.
- * @param publicKey 128 hex digits, as in an enode URL.
+ * Derives the identity of a public key.
+ * @param publicKey 128 hex digits, as in an enode URL
  */
 export function identityOfPublicKey(publicKey: string): NodeIdentity {
   const lower = publicKey.toLowerCase();
@@ -93,14 +97,14 @@ export function identityOfPublicKey(publicKey: string): NodeIdentity {
 }
 
 /**
- * Enode URL by an address that stays: a Service's cluster IP or a name. `discport=0` says that the node has no discovery port, since discovery
- * over UDP is neither needed nor allowed by the network policies.
+ * Builds an enode URL for a stable host: a Service's cluster IP or a name. `discport=0` declares that there is no
+ * discovery port, because UDP discovery is neither needed nor allowed by the NetworkPolicies.
  */
 export function enodeUrl(publicKey: string, host: string, port: number = ports.peer): string {
   return `enode://${publicKey}@${isIPv6(host) ? `[${host}]` : host}:${port}?discport=0`;
 }
 
-/** Takes an enode URL apart; undefined when it is none. */
+/** Parses an enode URL. Returns undefined if it is malformed. */
 export function parseEnode(url: string): { publicKey: string; host: string; port: number } | undefined {
   const match = /^enode:\/\/([0-9a-fA-F]{128})@(\[[0-9a-fA-F:.]+\]|[^:/?#[\]]+):(\d{1,5})(?:\?[^#]*)?$/.exec(url);
   if (!match) return undefined;

@@ -1,12 +1,13 @@
 /**
- * How many of `validators` may be down or dishonest while the chain stays alive and safe: f = ⌊(n−1)/3⌋.
- * 0 for fewer than four: of two, each halts the chain when it stops; of three the others go on, and nothing more may fail.
+ * Returns how many validators may be down or dishonest while the chain stays live and safe: f = ⌊(n−1)/3⌋. This is 0
+ * below four validators: with two, either one's failure halts the chain; with three, the other two continue but
+ * tolerate nothing more.
  */
 export function faultTolerance(validators: number): number {
   return Math.max(0, Math.floor((validators - 1) / 3));
 }
 
-/** Votes that seal a block under QBFT and IBFT with `ceil2Nby3Block: 0`: ⌈2n/3⌉. */
+/** Returns the votes needed to seal a block under QBFT and IBFT with `ceil2Nby3Block: 0`: ⌈2n/3⌉. */
 export function quorumSize(validators: number): number {
   return Math.ceil((2 * validators) / 3);
 }

@@ -1,19 +1,19 @@
 /**
- * RLP encoding (Ethereum yellow paper, appendix B). Encoding only; ethers is the oracle in the tests. It is put together as hex digits:
- * most of what comes in and goes out is hex, and strings cost a fraction of as many small buffers.
+ * RLP encoding (Ethereum yellow paper, appendix B), tested against ethers. It works on hex strings, because most input
+ * and output is hex and strings are much cheaper than many small buffers.
  */
 
-/** Bytes, or their hex digits without 0x, an even number of them. */
+/** Bytes, an even number of hex digits without 0x, or a list. */
 export type RlpItem = Uint8Array | string | RlpItem[];
 
-/** A whole number as RLP takes it: big endian, no leading zero, zero is the empty string. */
+/** Converts an integer to RLP's form: big-endian hex without leading zero bytes. Zero is the empty string. */
 export function integer(value: bigint | number): string {
   if (value === 0 || value === 0n) return '';
   const digits = value.toString(16);
   return digits.length % 2 === 0 ? digits : `0${digits}`;
 }
 
-/** Bytes of 0x and an even number of hex digits. */
+/** Decodes 0x and an even number of hex digits. */
 export function bytes(hex: string): Uint8Array {
   return Buffer.from(hex.slice(2), 'hex');
 }

@@ -1,8 +1,8 @@
 import { encodeRlp, keccak256, type RlpStructuredData, stripZerosLeft } from 'ethers';
 
-/** An account as a block's state has it. */
+/** An account in the state trie. */
 export interface StateAccount {
-  /** Hex with 0x, as all that follows. */
+  /** Hex with 0x, like all other fields. */
   readonly address: string;
   readonly nonce: string;
   readonly balance: string;
@@ -12,24 +12,24 @@ export interface StateAccount {
 }
 
 interface Leaf {
-  /** 64 hex digits: the way to it. */
+  /** Path in the trie, 64 hex digits. */
   readonly path: string;
-  /** RLP. */
+  /** RLP-encoded value. */
   readonly value: string;
 }
 
-/** Root of the storage of one account: its `storageHash`. */
+/** Computes an account's `storageHash`. */
 export function storageRoot(storage: StateAccount['storage']): string {
   return trieRoot(Object.entries(storage).map(([slot, value]) => leaf(slot, encodeRlp(stripZerosLeft(value)))));
 }
 
-/** An account's part in the root of the state, in which its code and all its storage are. */
+/** Builds an account's leaf in the state trie, which commits to its code and storage. */
 export function accountLeaf({ address, nonce, balance, code, storage }: StateAccount): Leaf {
   const numbers = [nonce, balance].map((quantity) => stripZerosLeft(even(quantity)));
   return leaf(address, encodeRlp([...numbers, storageRoot(storage), keccak256(code)]));
 }
 
-/** Root of a Merkle Patricia trie, as the Yellow Paper has it in appendix D. */
+/** Computes the root of a Merkle Patricia trie (Ethereum yellow paper, appendix D). */
 export function trieRoot(leaves: readonly Leaf[]): string {
   if (leaves.length === 0) return keccak256(encodeRlp('0x'));
   return keccak256(
@@ -42,13 +42,13 @@ export function trieRoot(leaves: readonly Leaf[]): string {
   );
 }
 
-/** The root that a proof of `eth_getProof` begins at. */
+/** Returns the root of an `eth_getProof` proof. */
 export const rootOfProof = (proof: readonly string[]): string => keccak256(proof[0]!);
 
 const leaf = (key: string, value: string): Leaf => ({ path: keccak256(key).slice(2), value });
 const even = (quantity: string) => (quantity.length % 2 === 0 ? quantity : `0x0${quantity.slice(2)}`);
 
-/** @param leaves sorted, alike in their first `depth` digits */
+/** @param leaves sorted, with the first `depth` digits of their paths in common */
 function node(leaves: readonly Leaf[], depth: number): RlpStructuredData[] {
   const { path, value } = leaves[0]!;
   if (leaves.length === 1) return [compact(path.slice(depth), 2), value];
@@ -60,12 +60,12 @@ function node(leaves: readonly Leaf[], depth: number): RlpStructuredData[] {
   return [...below.map((some) => (some.length === 0 ? '0x' : reference(node(some, depth + 1)))), '0x'];
 }
 
-/** A node of less than 32 bytes stands in its parent itself, others by their hash. */
+/** A node shorter than 32 bytes is embedded in its parent. Others are referenced by hash. */
 function reference(child: RlpStructuredData[]): RlpStructuredData {
   const rlp = encodeRlp(child);
   return rlp.length < 2 + 2 * 32 ? child : keccak256(rlp);
 }
 
-/** Digits as bytes, behind a digit that says whether they are odd in number and (2) end at a leaf. */
+/** Hex-prefix encoding: a leading digit flags an odd length (1) and a leaf (2). */
 const compact = (digits: string, kind: 0 | 2) =>
   digits.length % 2 === 0 ? `0x${kind}0${digits}` : `0x${kind + 1}${digits}`;

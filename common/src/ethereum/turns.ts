@@ -1,19 +1,20 @@
 import { decodeRlp, getAddress } from 'ethers';
 
 /**
- * Whose turn it is to propose. GoQuorum 24.4.1 goes round the validators in an order, and has two: by the bytes of their addresses in a node's first run of a
- * QBFT network, by their checksummed text, where `B` comes before `a`, in every later one. Each validator takes proposals only of the one whose turn it thinks it is.
+ * The two proposer orders of GoQuorum 24.4.1 under QBFT. A node sorts validators by address bytes on its first run, and
+ * by checksummed text (`B` before `a`) on every later run. A validator accepts a proposal only from the proposer that
+ * its own order selects.
  */
 interface Orders {
   readonly firstRun: readonly string[];
   readonly laterRuns: readonly string[];
 }
 
-/** A block as far as it tells about turns. */
+/** A block's proposer and round. */
 export interface Proposal {
-  /** Lower case. */
+  /** Lowercase address. */
   readonly proposer: string;
-  /** Round in which the validators agreed on it: 0 unless turns were missed. Undefined: no QBFT block. */
+  /** Round in which the block was committed: 0 unless turns were missed. Undefined if it is not a QBFT block. */
   readonly round?: number | undefined;
 }
 
@@ -26,21 +27,23 @@ function ordersOf(validators: readonly string[]): Orders {
   return { firstRun, laterRuns };
 }
 
-/** Each round moves the turn by one, from whoever proposed the block before. */
+/**
+ * Returns the proposer of a round. The turn starts after the previous block's proposer and advances by one per round.
+ */
 function turn(order: readonly string[], before: string, round: number): string | undefined {
   return order[(order.indexOf(before) + 1 + round) % order.length];
 }
 
-/** Both orders give the same turns, so it does not matter which validator was restarted. */
+/** Whether both orders give the same turns, so that restarts do not matter. */
 export function turnsAlike(validators: readonly string[]): boolean {
   const { firstRun, laterRuns } = ordersOf(validators);
   return firstRun.every((before) => turn(firstRun, before, 0) === turn(laterRuns, before, 0));
 }
 
 /**
- * Whether a quorum of validators is known to go by the order of restarted ones: a block among these can be explained by no other. Where the orders differ and no
- * block shows that, a restarted validator that proposes nothing may be as well as can be.
- * @param proposals of successive blocks
+ * Whether a quorum is known to use the post-restart order, because one of these blocks fits only that order. If the
+ * orders differ and no block shows this, a restarted validator that proposes nothing may still be healthy.
+ * @param proposals of consecutive blocks
  */
 export function turnsSettled(validators: readonly string[], proposals: readonly Proposal[]): boolean {
   if (turnsAlike(validators) || proposals.some(({ round }) => round === undefined)) return true;
@@ -51,7 +54,7 @@ export function turnsSettled(validators: readonly string[], proposals: readonly 
   });
 }
 
-/** The round of a QBFT block; undefined when this is no extraData of one. */
+/** Reads the round from a QBFT block's extraData. Returns undefined for other data. */
 export function roundOf(extraData: string | undefined): number | undefined {
   try {
     const [, , , round] = decodeRlp(extraData ?? '') as string[];

@@ -1,8 +1,8 @@
-/** What an anchor's transaction carries: 32 bytes that say what it is, the checkpoint's number (8 bytes), its hash (32). */
+/** Prefix of an anchor transaction's data (32 bytes). The checkpoint's number (8 bytes) and hash (32 bytes) follow. */
 
 const TAG = Buffer.from('quorum-operator audit anchor v1\n', 'ascii');
 
-/** A checkpoint that a transaction on the chain names. */
+/** A checkpoint that is recorded in a transaction on the chain. */
 export interface Anchor {
   number: number;
   /** 64 hex digits. */
@@ -16,7 +16,7 @@ export function anchorData({ number, hash }: Anchor): string {
   return `0x${Buffer.concat([TAG, count, Buffer.from(hash, 'hex')]).toString('hex')}`;
 }
 
-/** @returns undefined when the data is no anchor's */
+/** @returns undefined if the data is not an anchor */
 export function parseAnchor(data: string): Anchor | undefined {
   const bytes = Buffer.from(data.slice(2), 'hex');
   if (bytes.length !== TAG.length + 40 || !bytes.subarray(0, TAG.length).equals(TAG)) return undefined;
@@ -25,9 +25,9 @@ export function parseAnchor(data: string): Anchor | undefined {
 }
 
 /**
- * Finds the anchors in what a node answers (blocks with transactions, or transactions, in any nesting). Anybody can send
- * such a transaction, so only those from the given accounts count.
- * @param accounts lower case
+ * Finds anchors in JSON-RPC responses with transactions at any depth. Any account can send such a transaction, so only
+ * those from the given accounts count.
+ * @param accounts lowercase addresses
  */
 export function findAnchors(answer: unknown, accounts: ReadonlySet<string>): Anchor[] {
   if (typeof answer !== 'object' || answer === null) return [];

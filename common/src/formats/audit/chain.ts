@@ -1,4 +1,4 @@
-/** The chains of hashes, the checkpoints over them, and the lines of an export: what writer and verifier must agree on. */
+/** The audit log format shared by writer and verifier: hash chains, checkpoints and export lines. */
 import { hash } from 'node:crypto';
 import { keccak256, toUtf8Bytes } from 'ethers';
 import { canonicalJson } from '../../base/canonical-json.ts';
@@ -7,7 +7,7 @@ import type { AuditEntry } from './entry.ts';
 /** `previous` of the first entry of every writer, and of the first checkpoint. */
 export const GENESIS = '0'.repeat(64);
 
-/** Where one writer's chain ends. */
+/** The last entry of one writer's chain. */
 export interface Head {
   writer: string;
   sequence: number;
@@ -15,16 +15,16 @@ export interface Head {
   hash: string;
 }
 
-/** An entry with its place in a chain; its hash is the sha256 of its canonical JSON. */
+/** An entry with its position in a chain. Its hash is the SHA-256 of its canonical JSON. */
 export type ChainedEntry = AuditEntry & {
   format: 2;
   organization: string;
-  /** The node whose sidecar signs. */
+  /** The node whose gateway signs. */
   node: string;
   writer: string;
-  /** From 1, without gaps. */
+  /** Starts at 1, without gaps. */
   sequence: number;
-  /** The hash of the writer's entry before this one. */
+  /** Hash of the writer's previous entry. */
   previous: string;
 };
 
@@ -32,31 +32,31 @@ export function sha256(text: string): string {
   return hash('sha256', text, 'hex');
 }
 
-/** The hash of an entry that the first version of the sidecar wrote: its text does not hold its place. */
+/** Hashes an entry in the first format, whose text does not include its position. */
 export function formerHash(previous: string, sequence: number, entry: string): string {
   return sha256(`${previous}\n${sequence}\n${entry}`);
 }
 
-/** One statement over all chains, signed by a key of the HSM. */
+/** A statement of the heads of all chains, signed by an HSM key. */
 export interface Checkpoint {
   format: 1;
-  /** From 1, without gaps. */
+  /** Starts at 1, without gaps. */
   number: number;
-  /** The hash of the checkpoint before this one. */
+  /** Hash of the previous checkpoint. */
   previous: string;
   time: string;
   organization: string;
   chainId: number;
-  /** The end of every chain, sorted by writer. */
+  /** The head of every chain, sorted by writer. */
   heads: Head[];
-  /** How many entries the heads cover, not counting those about checkpoints. */
+  /** Number of entries that the heads cover, excluding entries about checkpoints. */
   entries: number;
-  /** The node whose sidecar made it. */
+  /** The node whose gateway created the checkpoint. */
   node: string;
   signedBy: CheckpointKeyName;
 }
 
-/** Which key signs. `use` says what else it is for. */
+/** Identifies the signing key. `use` is the key's main purpose. */
 export interface CheckpointKeyName {
   use: 'account' | 'service';
   address: string;
@@ -76,21 +76,21 @@ export interface SignedCheckpoint {
 const DOMAIN = 'quorum-operator audit checkpoint v1\n';
 
 /**
- * What is signed: keccak-256 of the domain and the canonical JSON. The domain begins with "q" (0x71), so that the same
- * bytes are neither a transaction (a list, or a type below 5), nor an EIP-191 message (0x19).
+ * Computes the digest to sign: keccak-256 of the domain and the canonical JSON. The domain begins with "q" (0x71), so
+ * the signed bytes cannot be a transaction (a list, or a type below 5) or an EIP-191 message (0x19).
  * @returns 32 bytes, 0x and hex
  */
 export function checkpointDigest(checkpoint: Checkpoint): string {
   return keccak256(toUtf8Bytes(DOMAIN + canonicalJson(checkpoint)));
 }
 
-/** A line of an export: an entry, one of the first version, or a checkpoint. */
+/** A line of an export: an entry, an entry in the first format, or a checkpoint. */
 export type ExportLine =
   | { entry: ChainedEntry; hash: string }
   | { entry: string; hash: string; previous: string; sequence: number; writer: string }
   | SignedCheckpoint;
 
-/** By UTF-16 code units, the same wherever it runs. */
+/** Compares by UTF-16 code units, so that the order does not depend on the locale. */
 export function byWriter(a: { writer: string }, b: { writer: string }): number {
   return a.writer < b.writer ? -1 : a.writer > b.writer ? 1 : 0;
 }

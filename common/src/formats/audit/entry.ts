@@ -1,6 +1,8 @@
 /** The stored form of an audit entry. */
 
-/** What a signature is for, read from what was asked, never from what a client calls it. */
+/**
+ * The purpose of a signature. It is derived from the request's content, never from a label that the client supplies.
+ */
 export type Purpose =
   | {
       kind: 'transaction';
@@ -8,7 +10,7 @@ export type Purpose =
       type: 0 | 1 | 2;
       chainId: number;
       nonce: number;
-      /** Absent: creates a contract. */
+      /** Absent for a contract creation. */
       to?: string;
       /** Wei, decimal. */
       value: string;
@@ -16,29 +18,29 @@ export type Purpose =
       gas: string;
       /** The first four bytes of a call's data, 0x and hex; absent for a creation and for shorter data. */
       selector?: string;
-      /** Of a private transaction: of the digest that stands for its payload. */
+      /** Length of the data. For a private transaction, that is the payload's digest. */
       dataBytes: number;
       private?: true;
     }
   | { kind: 'message'; bytes: number }
   | { kind: 'typed-data'; primaryType: string; domain: TypedDomain }
   | { kind: 'checkpoint'; number: number }
-  /** A key may sign so many random digests, which follow from the entry's (`selfTestDigest`), to show that it works. */
+  /** A key test that signs this many pseudorandom digests, derived from the entry's digest by `selfTestDigest`. */
   | { kind: 'self-test'; signatures: number }
-  /** A report for auditors; `digest` is that of the statement in which its SHA-256 stands. */
+  /** A report for auditors. The entry's `digest` is that of the statement that contains this SHA-256. */
   | { kind: 'report'; sha256: string }
-  /** Nothing is signed: a sealed key of a transaction manager is opened for it. */
+  /** No signature: a sealed Tessera key was decrypted for its TesseraNode. */
   | { kind: 'tessera-key'; tesseraNode: string; name: string; publicKey: string }
-  /** Nothing is signed: who may open the organization's credential has changed, or it was opened. */
+  /** No signature: the organization's credential was opened, or access to it changed. */
   | {
       kind: 'credential';
       action: CredentialAction;
-      /** Whom it is about, when that is not who asked. */
+      /** The affected user, if different from the caller. */
       user?: Who;
       role?: string;
-      /** uuid of the session. */
+      /** UUID of the session. */
       session?: string;
-      /** Of the sealed credential. */
+      /** Version of the sealed credential. */
       version?: number;
       /** `spec.token.replacements`, the serials now in use, and the addresses that the account token must hold. */
       replacement?: {
@@ -48,9 +50,9 @@ export type Purpose =
         accounts: string[];
       };
     }
-  /** Nothing is signed: the database lost the end of a chain, as in a failover. */
+  /** No signature: the database lost the end of a chain, as in a failover. */
   | ({ kind: 'gap' } & Gap)
-  /** Of a refusal: what was asked for, as far as it was known when it was refused. Absent `to`: creates a contract. */
+  /** A refused request, with the fields that were known at the time. An absent `to` means a contract creation. */
   | {
       kind: 'refused';
       what: 'transaction' | 'message' | 'typed-data';
@@ -88,33 +90,36 @@ export type CredentialAction =
   | 'token-replace'
   | 'session-open'
   | 'session-close'
-  /** A password that opened nothing. */
+  /** A failed password attempt. */
   | 'wrong-password';
 
-/** The fields of an EIP-712 domain, each cut at 200 characters. */
+/** The fields of an EIP-712 domain, each truncated to 200 characters. */
 export type TypedDomain = Partial<Record<'name' | 'version' | 'chainId' | 'verifyingContract' | 'salt', string>>;
 
-/** Who asked. The signer itself (gap fillers, checkpoints) has the issuer `quorum-operator`. */
+/** The caller. The signer's own requests (nonce gap fillers, checkpoints) have the issuer `quorum-operator`. */
 export interface Who {
   issuer: string;
   subject: string;
 }
 
-/** Why it was allowed: the rules that had to agree, in words that name them. Or which refused it, after those that allowed it. */
+/**
+ * The authorization decision. `rules` names the rules that allowed the request, followed by the one that refused it, if
+ * any.
+ */
 export interface Verdict {
   result: 'allowed' | 'refused';
   rules: string[];
 }
 
 export interface AuditEntry {
-  /** When the entry was made, RFC 3339, before the signature. */
+  /** Creation time of the entry, RFC 3339. It precedes the signature. */
   time: string;
   who: Who;
-  /** Lower case. */
+  /** Lowercase address. */
   account: string;
   /** CKA_ID, hex. */
   keyId: string;
-  /** What the HSM is asked to sign: 32 bytes, 0x and hex. It commits to everything that the purpose leaves out. */
+  /** The digest sent to the HSM: 32 bytes, 0x and hex. It commits to everything that `purpose` omits. */
   digest: string;
   method: string;
   purpose: Purpose;

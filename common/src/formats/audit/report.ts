@@ -1,22 +1,21 @@
-/** A report that the organization puts its signature under: what is signed, and how that is checked with nothing but the file. */
+/** The format of a report signed by an organization, and its offline verification. */
 import { keccak256, toUtf8Bytes } from 'ethers';
 import { canonicalJson } from '../../base/canonical-json.ts';
 import type { CheckpointKeyName } from './chain.ts';
 import type { Who } from './entry.ts';
 import { signerOf } from './verify-keys.ts';
 
-/** What is said of a report. Only its SHA-256 comes from who asked; all else the signer says of itself. */
+/** The signed statement about a report. The caller supplies only the SHA-256; the signer fills in the rest. */
 export interface ReportStatement {
   readonly format: 1;
-  /** Of the report's bytes, 64 hex digits. */
+  /** Hash of the report's bytes, 64 hex digits. */
   readonly sha256: string;
   readonly organization: string;
   readonly chainId: number;
-  /** The node whose sidecar signed. */
+  /** The node whose gateway signed. */
   readonly node: string;
   /** RFC 3339. */
   readonly time: string;
-  /** Who asked for it. */
   readonly requestedBy: Who;
   readonly signedBy: CheckpointKeyName;
 }
@@ -27,17 +26,18 @@ export interface SignedReport {
   readonly signature: string;
 }
 
-// begins with "q" as that of checkpoints does, and goes on differently: neither can be taken for the other
+// Begins with "q" like the checkpoint domain, but differs from it, so that neither signature can pass for the other.
 const DOMAIN = 'quorum-operator report v1\n';
 
-/** What is signed: keccak-256 of the domain and the canonical JSON, 0x and hex. See checkpointDigest. */
+/** Computes the digest to sign: keccak-256 of the domain and the canonical JSON, 0x and hex. See checkpointDigest. */
 export function reportDigest(statement: ReportStatement): string {
   return keccak256(toUtf8Bytes(DOMAIN + canonicalJson(statement)));
 }
 
 /**
- * @param sha256 of the bytes that lie before whoever checks
- * @returns what is wrong; undefined when the key that the statement names signed these bytes. Whose key that is, it does not say.
+ * Checks that the statement's key signed the report. It does not check who owns that key.
+ * @param sha256 hash of the report being verified
+ * @returns the problem, or undefined if the signature is valid
  */
 export function reportFault({ statement, signature }: SignedReport, sha256: string): string | undefined {
   if (statement.format !== 1) return `the statement has the unsupported format ${String(statement.format)}`;

@@ -1,20 +1,22 @@
-/** Whose signatures checkpoints have. */
+/** Public key parsing and signature recovery for checkpoints and reports. */
 import { SigningKey } from 'ethers';
 
-/** @returns the point as ethers writes it. @throws Error when it is none */
+/** @returns the point in ethers' notation @throws Error if the key is not a valid point */
 export function parsePublicKey(key: string): string {
   try {
     if (/^0x04[0-9a-fA-F]{128}$/.test(key)) return SigningKey.computePublicKey(key, false);
   } catch {
-    // 64 bytes that are no point of the curve
+    // The 64 bytes are not a point on the curve.
   }
   throw new Error(`not a public key: ${key.slice(0, 20)}…; expected an uncompressed point, 0x04 and 128 hex digits`);
 }
 
-/** Half the order of secp256k1: of the two values of s that are valid, one line of text has room for the lower only. */
+/**
+ * Half the order of secp256k1. Only the lower of the two valid s values is accepted, so a signature has one encoding.
+ */
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
-/** The key that made a signature; undefined when it is malformed or not low-s. */
+/** Recovers the signing key. Returns undefined if the signature is malformed or not low-s. */
 export function signerOf(digest: string, signature: string): string | undefined {
   if (!/^0x[0-9a-f]{128}1[bc]$/.test(signature)) return undefined;
   const [r, s, v] = [signature.slice(0, 66), `0x${signature.slice(66, 130)}`, Number(`0x${signature.slice(130)}`)];

@@ -1,19 +1,19 @@
-/** Lines of an export of the audit log, and whether they have the form of one. */
+/** Parses and validates the lines of an audit log export. */
 import { canonicalJson } from '../../base/canonical-json.ts';
 import { type Checkpoint, formerHash, type Head, type SignedCheckpoint, sha256 } from './chain.ts';
 import type { Gap, Purpose } from './entry.ts';
 
-/** An entry, as its line has it. */
+/** A parsed entry line. */
 export interface EntryLine {
   head: Head;
   previous: string;
-  /** The hash as it should be. */
+  /** Hash recomputed from the entry's content. */
   computed: string;
-  /** The loss that the entry records, if it is such an entry. */
+  /** The loss that a `gap` entry records. */
   gap?: Gap;
 }
 
-/** @returns what a line holds, or why it is no line of an export */
+/** @returns the parsed line, or a message if the line is invalid */
 export function parseLine(text: string): EntryLine | SignedCheckpoint | string {
   let value: Record<string, unknown>;
   try {
@@ -46,7 +46,7 @@ function isPlace(value: unknown): value is { writer: string; sequence: number; p
   return typeof writer === 'string' && Number.isSafeInteger(sequence) && typeof previous === 'string';
 }
 
-/** True for a value with the form of a checkpoint, and nothing more; its signature is another question. */
+/** Whether a value has exactly the shape of a signed checkpoint. Does not verify the signature. */
 export function isSignedCheckpoint(value: unknown): value is SignedCheckpoint {
   if (typeof value !== 'object' || value === null) return false;
   const { checkpoint, hash, signature, ...rest } = value as Record<string, unknown>;

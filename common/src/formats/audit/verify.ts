@@ -1,7 +1,6 @@
 /**
- * Verifies an export of the audit log by itself: no database, no network, one line at a time. It finds entries that were
- * changed, removed, moved or doubled, checkpoints that are broken or forged, and, with the last checkpoint that somebody
- * kept elsewhere, an end that was cut off.
+ * Verifies an audit log export offline, one line at a time. It detects changed, removed, moved and duplicated entries,
+ * and broken or forged checkpoints. With a separately recorded last checkpoint, it also detects truncation.
  */
 
 import { canonicalJson } from '../../base/canonical-json.ts';
@@ -14,21 +13,21 @@ import { type EntryLine, parseLine } from './verify-lines.ts';
 export { isSignedCheckpoint } from './verify-lines.ts';
 
 export interface VerifyOptions {
-  /** Of the keys that sign checkpoints: 0x04 and 128 hex digits each. Several after a change of keys. */
+  /** Checkpoint signing keys, each 0x04 and 128 hex digits. There are several after a key change. */
   publicKey: string | readonly string[];
-  /** The last checkpoint that is known from elsewhere (a log, an earlier export): all that it covers must be there. */
+  /** The last checkpoint known from a log or an earlier export. The export must contain everything that it covers. */
   lastCheckpoint?: SignedCheckpoint | undefined;
-  /** Checkpoints that transactions on the chain name: each must be in the export, and the export must not end before. */
+  /** Checkpoints anchored on the chain. The export must contain each of them. */
   anchors?: readonly Anchor[] | undefined;
-  /** The export begins after this checkpoint, which is known from elsewhere. */
+  /** A known checkpoint after which the export begins. */
   since?: SignedCheckpoint | undefined;
-  /** Faults that are kept; the rest is only counted. */
+  /** Maximum number of faults to report. Further faults are only counted. */
   maxFaults?: number;
 }
 
-/** One thing that is wrong, and where. */
+/** A verification failure and its location. */
 export interface Fault {
-  /** Of the export, from 1; absent for what is missing at the end or wrong with the options. */
+  /** 1-based line of the export. Absent for faults in the options. */
   line?: number;
   writer?: string;
   sequence?: number;
@@ -42,18 +41,20 @@ export interface AuditReport {
   faultsTotal: number;
   entries: number;
   checkpoints: number;
-  /** The last checkpoint of the export whose signature is good. */
+  /** The export's last checkpoint with a valid signature. */
   last: { number: number; time: string; hash: string } | undefined;
-  /** Anchors whose checkpoints were found; those before the export's beginning are not looked for. */
+  /** Number of anchors whose checkpoints were found. Anchors before the export's beginning are ignored. */
   anchors: number;
-  /** Entries after it: their end could be cut off, or made anew, without a trace in this file. */
+  /**
+   * Number of entries after the last checkpoint. These could be truncated or rewritten without a trace in this file.
+   */
   uncovered: number;
   heads: Head[];
   /** Losses that gateways have recorded in the log. Absent when there are none. */
   gaps?: Gap[];
 }
 
-/** @throws Error when a public key of the options is none */
+/** @throws Error when a public key in the options is invalid */
 export async function verifyAudit(
   lines: Iterable<string> | AsyncIterable<string>,
   options: VerifyOptions,
@@ -63,7 +64,7 @@ export async function verifyAudit(
   return verifier.end();
 }
 
-/** Takes the lines of an export one after the other, without their newlines, and keeps none. */
+/** Streaming verifier. It takes an export's lines in order, without newlines, and retains none. */
 export class AuditVerifier {
   readonly #keys: string[];
   readonly #options: VerifyOptions;
@@ -76,15 +77,15 @@ export class AuditVerifier {
   #checkpoints = 0;
   #uncovered = 0;
   #last: AuditReport['last'];
-  /** Of the checkpoint line before, good or not, so that one fault is told once. */
+  /** The previous checkpoint line, valid or not, so that each fault is reported once. */
   #previous = { number: 0, hash: GENESIS };
   #writer: string | undefined;
   #seenLast = false;
-  /** Not found yet, by number. */
+  /** Hashes of the anchors not found yet, keyed by checkpoint number. */
   readonly #anchors = new Map<number, Set<string>>();
   #anchored = 0;
 
-  /** @throws Error when a public key of the options is none */
+  /** @throws Error when a public key in the options is invalid */
   constructor(options: VerifyOptions) {
     this.#options = options;
     const keys = typeof options.publicKey === 'string' ? [options.publicKey] : options.publicKey;
@@ -159,7 +160,7 @@ export class AuditVerifier {
     this.#previous = { number, hash: signed.hash };
     if (broken === undefined) {
       for (const difference of this.#differences(heads)) fault(difference.what, difference);
-      // what a good checkpoint says is the truth from here on: one fault is told once
+      // Continue from the valid checkpoint's heads, so that each fault is reported once.
       this.#heads.clear();
       for (const head of heads) this.#heads.set(head.writer, head);
       this.#last = { number, time: signed.checkpoint.time, hash: signed.hash };
@@ -187,7 +188,7 @@ export class AuditVerifier {
     }
   }
 
-  /** Between what a checkpoint says and the entries before it. */
+  /** Compares a checkpoint's heads with the entries before it. */
   #differences(heads: Head[]): { writer: string; sequence: number; what: string }[] {
     const found: { writer: string; sequence: number; what: string }[] = [];
     const named = new Set(heads.map(({ writer }) => writer));
@@ -211,7 +212,7 @@ export class AuditVerifier {
     return found;
   }
 
-  /** @returns what is wrong with hash or signature */
+  /** @returns the problem with the hash or signature, if any */
   #checkSigned({ checkpoint, hash, signature }: SignedCheckpoint): string | undefined {
     if (sha256(canonicalJson(checkpoint)) !== hash) return 'changed: its hash does not match its content';
     const key = signerOf(checkpointDigest(checkpoint), signature);

@@ -58,11 +58,11 @@ async function* pieces(buffer: Uint8Array): AsyncGenerator<Uint8Array> {
 }
 
 describe('an archive', () => {
-  it('gives back what went in', async () => {
+  it('round-trips its files', async () => {
     expect(await read(archive, [identity], checksum())).toEqual(contents);
   });
 
-  it('is for its recipients alone', async () => {
+  it('cannot be decrypted by another identity', async () => {
     await expect(read(archive, [await generateX25519Identity()], checksum())).rejects.toMatchObject({
       name: 'IdentityError',
       message: expect.stringContaining('recipients'),
@@ -82,7 +82,7 @@ describe('an archive', () => {
     ['one byte more', (whole) => Buffer.concat([whole, Buffer.from('\n')]), 'bytes.*manifest'],
     ['a changed bit in the first chunk', flipped(1_000), 'changed'],
     ['a changed last bit', flipped(-1), 'changed'],
-  ])('with %s is damaged', async (_, damage, why) => {
+  ])('with %s is reported as damaged', async (_, damage, why) => {
     await expect(read(damage(archive), [identity], checksum())).rejects.toMatchObject({
       name: 'DamagedArchiveError',
       message: expect.stringMatching(why),
@@ -90,14 +90,14 @@ describe('an archive', () => {
     await expect(read(damage(archive))).rejects.toThrow(DamagedArchiveError);
   });
 
-  it('with a changed bit anywhere in its header is damaged, and the identity is not blamed', async () => {
+  it('with a changed header bit is reported as damaged, not as a wrong identity', async () => {
     for (let at = 0; at < 184; at += 5)
       await expect(read(flipped(at)(archive), [identity], checksum()), `byte ${at}`).rejects.toThrow(
         DamagedArchiveError,
       );
   });
 
-  it('that decrypts to something else is damaged', async () => {
+  it('that decrypts to non-gzip data is reported as damaged', async () => {
     const encrypter = new Encrypter();
     encrypter.addRecipient(recipient);
     await expect(read(await encrypter.encrypt('a letter'))).rejects.toMatchObject({
@@ -115,7 +115,7 @@ describe('an archive', () => {
     await expect(attempt).rejects.not.toThrow(new RegExp(`AGE-SECRET-KEY|${identity.slice(-20, -8)}`, 'i'));
   });
 
-  it('names a body that is not as long as was said', async () => {
+  it('fails to write a file whose length differs from its declared size, and names it', async () => {
     const wrong = async function* () {
       yield { path: 'short', content: 'Test', size: 9, body: [Buffer.from('eight by')] };
     };
@@ -123,7 +123,7 @@ describe('an archive', () => {
   });
 });
 
-describe('what is no regular file below the root', () => {
+describe('a tar path outside the root', () => {
   it.each(['/etc/passwd', 'a/../../b'])('%s is refused', async (path) => {
     const one = async function* () {
       yield { path, size: 1, body: [Buffer.from('x')] };
@@ -135,8 +135,8 @@ describe('what is no regular file below the root', () => {
   });
 });
 
-describe.skipIf(age === undefined)('with the age tool and tar', () => {
-  it('what we write, they open', () => {
+describe.skipIf(age === undefined)('interoperability with the age tool and tar', () => {
+  it('age and tar extract our archive', () => {
     const [key, sealed] = [join(folder, 'key'), join(folder, 'backup.tar.gz.age')];
     writeFileSync(key, identity);
     writeFileSync(sealed, archive);
@@ -146,7 +146,7 @@ describe.skipIf(age === undefined)('with the age tool and tar', () => {
     expect(JSON.parse(readFileSync(join(folder, 'index.json'), 'utf8')).files).toHaveLength(contents.size);
   });
 
-  it('what they write, we open', async () => {
+  it('readArchive reads an archive that age encrypted', async () => {
     const inner = execFileSync(age!, ['-d', '-i', join(folder, 'key'), join(folder, 'backup.tar.gz.age')], {
       maxBuffer: 1e9,
     });

@@ -1,6 +1,6 @@
 /**
- * A backup's archive: age over gzip over tar, so that `age -d -i identity backup.tar.gz.age | tar xz` opens it without this
- * program. Its last file, index.json, has size and SHA-256 of all others.
+ * The backup archive format: tar, then gzip, then age, so that `age -d -i identity backup.tar.gz.age | tar xz` opens it
+ * without this program. Its last file, index.json, lists the size and SHA-256 of all others.
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -14,9 +14,8 @@ import { readTar, type TarFile, writeTar } from './tar.ts';
 export const ARCHIVE_FILE = 'backup.tar.gz.age';
 const INDEX = 'index.json';
 
-/** What goes into an archive. */
 export interface ArchiveFile extends TarFile {
-  /** What of the backup it belongs to, e.g. NodeKeys. */
+  /** The backup content that the file belongs to, such as NodeKeys. */
   readonly content: string;
 }
 
@@ -27,7 +26,7 @@ const indexSchema = z.object({
 type Index = z.output<typeof indexSchema>;
 export type IndexEntry = Index['files'][number];
 
-/** @throws Error for a recipient that age does not know */
+/** @throws Error for an invalid age recipient */
 export async function* writeArchive(
   files: AsyncIterable<ArchiveFile>,
   recipients: readonly string[],
@@ -61,8 +60,8 @@ async function* hashing(body: TarFile['body'], hash: ReturnType<typeof createHas
 }
 
 /**
- * Decrypts and unpacks; `visit` gets each file and need not read it. Every byte is checked against the index.
- * @param identity age identity, AGE-SECRET-KEY-1…
+ * Decrypts and unpacks an archive, and verifies every file against the index. `visit` may leave a body unread.
+ * @param identities age identities, AGE-SECRET-KEY-1…
  * @param expected size and SHA-256 of the archive, from its manifest
  * @returns the index
  * @throws DamagedArchiveError, IdentityError; errors of `source` and `visit` are passed on
@@ -75,7 +74,8 @@ export async function readArchive(
 ): Promise<IndexEntry[]> {
   const zipped = Readable.from(decrypt(source, identities, expected), { objectMode: false });
   const unzipped = createGunzip();
-  // `visit` meets these errors while it reads a body, and may report them as something else.
+  // Remember the first stream error, because `visit` encounters it while reading a body and may rethrow it as something
+  // else.
   let failure: Error | undefined;
   zipped.on('error', (error) => {
     failure ??= error;
@@ -132,7 +132,7 @@ function parseIndex(text: string): Index {
   }
 }
 
-/** All of a body at once. */
+/** Reads a whole body into memory. */
 export async function bytes(body: TarFile['body']): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for await (const part of body) parts.push(part);

@@ -59,7 +59,7 @@ function dataFolder(): string {
 }
 
 describe('chain data of a stopped node', () => {
-  it('is copied file by file, without locks and what is not the chain, and unpacked as it was', async () => {
+  it('round-trips through an archive, without locks or other geth files', async () => {
     const target = await unpacked(await copyOf(dataFolder()));
     const files = readdirSync(target, { recursive: true, encoding: 'utf8' }).filter((path) =>
       statSync(join(target, path)).isFile(),
@@ -68,7 +68,7 @@ describe('chain data of a stopped node', () => {
     expect(readFileSync(join(target, 'geth/chaindata/000001.ldb')).equals(Buffer.alloc(3_000_000, 7))).toBe(true);
   });
 
-  it('that is not there, or was changed or cut off on its way, is found', async () => {
+  it('fails if it is missing, modified or truncated', async () => {
     await expect(copyOf(folder())).rejects.toMatchObject({ reason: 'SourceUnreadable' });
     const changed = await copyOf(dataFolder());
     const file = join(changed.spool, changed.copy.file);
@@ -81,7 +81,7 @@ describe('chain data of a stopped node', () => {
     await expect(unpacked(short)).rejects.toMatchObject({ reason: 'RestoreFailed' });
   });
 
-  it('is not called damaged when the way to it breaks off', async () => {
+  it('is not reported as damaged when the connection breaks', async () => {
     const { copy } = await copyOf(dataFolder());
     const away = new BackupError('DestinationUnreachable', 'the connection was closed');
     const broken = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(away) }) };
@@ -89,7 +89,7 @@ describe('chain data of a stopped node', () => {
   });
 });
 
-describe('what geth said of the copy', () => {
+describe('the restore test of a cold copy', () => {
   const said = (exit: string, log: string, number?: string) => {
     const trial = folder();
     writeFileSync(join(trial, trialFiles.exit), exit);
@@ -99,16 +99,16 @@ describe('what geth said of the copy', () => {
     return () => judgeTrial(trial, { node: 'member', block: 300 });
   };
 
-  it('counts when it gave out the block that the node had, and says so where a stand-in has no blocks', () => {
+  it('passes when geth exports the expected block, and notes a stand-in for geth', () => {
     expect(said('0\n', '', '0x012c')()).toBe('ChainData');
     expect(said('1\n', 'Fatal: the stand-in for geth has no blocks to export')()).toContain('stand-in');
   });
 
   it.each([
-    ['an error', said('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
-    ['another block', said('0', '', '0x0c'), /block 12\b.*block 300/],
-    ['no block', said('0', 'done'), /block 300.*done/],
-    ['nothing at all', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'no output'],
+    ['a geth error', said('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
+    ['a different block', said('0', '', '0x0c'), /block 12\b.*block 300/],
+    ['a run that exports no block', said('0', 'done'), /block 300.*done/],
+    ['a run without output', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'no output'],
   ])('refuses %s', (_, judge, words) => {
     expect(judge).toThrow(words);
   });
@@ -125,7 +125,7 @@ describe.skipIf(geth === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     return () => judgeTrial(directory, { node: 'member', block: 0 });
   };
 
-  it('opens a copy and gives out its block; one whose tables are damaged is refused', async () => {
+  it('exports a block from an intact copy and fails on damaged tables', async () => {
     const data = folder();
     const genesis = join(data, 'genesis.json');
     const config = { chainId: 83210, homesteadBlock: 0, byzantiumBlock: 0, isQuorum: true };

@@ -1,4 +1,4 @@
-/** Chain data of a stopped node: copied into an archive of its own, and unpacked again for geth to open it. */
+/** Archives the chain data of a stopped node, and unpacks it for geth. */
 import { createHash } from 'node:crypto';
 import {
   createReadStream,
@@ -18,13 +18,13 @@ import { BackupError } from './failure.ts';
 import type { Manifest } from './manifest.ts';
 import { trialFiles } from './trial-files.ts';
 
-/** The archive of chain data, beside the other one. */
+/** File name of the chain data archive, stored next to the main archive. */
 export const CHAIN_FILE = 'chain.tar.gz.age';
-/** What the copy says of itself to the container that sends it. */
+/** Description of the copy, passed from the copy container to the upload container. */
 const DESCRIPTION = 'chain.json';
-/** Of geth's folder; peers, node keys and locks are not the chain. */
+/** The only directory that is copied from geth's data. It excludes the peer database and the node key. */
 const CHAINDATA = 'geth/chaindata';
-/** Words of a stand-in for geth, which has no blocks. */
+/** Matches the output of a stand-in for geth, which has no blocks. */
 const STAND_IN = /stand-in/i;
 
 export type ChainCopy = NonNullable<Manifest['chain']>;
@@ -38,8 +38,8 @@ interface ChainSource {
 }
 
 /**
- * Copies the chain data of a node that does not run into the spool, encrypted.
- * @throws BackupError SourceUnreadable when there is none or it cannot be read
+ * Writes an encrypted archive of a stopped node's chain data to the spool.
+ * @throws BackupError SourceUnreadable when the data is missing or unreadable
  */
 export async function copyChain(
   { directory, node, block }: ChainSource,
@@ -77,7 +77,7 @@ export async function copyChain(
   return copy;
 }
 
-/** What the copying container left for the one that sends. */
+/** Reads the output of the copy container, in the upload container. */
 export function readCopy(spoolDirectory: string): ChainCopy {
   return JSON.parse(readFileSync(join(spoolDirectory, DESCRIPTION), 'utf8')) as ChainCopy;
 }
@@ -96,9 +96,9 @@ function* chainFiles(root: string, relative: string, node: string): Generator<Ar
 }
 
 /**
- * Decrypts a copy as it lies at the destination and makes the data directory of it that geth then opens.
- * @param directory absent: every byte is checked, and nothing is written
- * @throws BackupError RestoreFailed when a byte is not what it was
+ * Decrypts a stored copy and unpacks it into a geth data directory.
+ * @param directory if absent, the archive is only verified
+ * @throws BackupError RestoreFailed when the archive is damaged
  */
 export async function unpackChain(
   archive: AsyncIterable<Uint8Array>,
@@ -120,7 +120,7 @@ export async function unpackChain(
       copy,
     );
   } catch (error) {
-    // neither a way that breaks off nor a full disk here says anything of the copy
+    // A broken connection or a full local disk does not mean that the copy is damaged.
     if (error instanceof BackupError) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     throw new BackupError(
@@ -134,9 +134,10 @@ export async function unpackChain(
 }
 
 /**
- * What geth said of the copy: it opened the database, found the state of its head, and gave out the block that the node had.
- * @returns in words, what was shown
- * @throws BackupError RestoreFailed with geth's own words
+ * Checks geth's output from a restore test. To pass, geth must open the database, find its head state and export the
+ * expected block.
+ * @returns the entry for the backup's contents
+ * @throws BackupError RestoreFailed with geth's output
  */
 export function judgeTrial(directory: string, { node, block }: Pick<ChainCopy, 'node' | 'block'>): string {
   const read = (name: string) => (existsSync(join(directory, name)) ? readFileSync(join(directory, name), 'utf8') : '');

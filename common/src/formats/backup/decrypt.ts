@@ -1,17 +1,20 @@
-/** The age layer of an archive. It turns the library's errors, such as "invalid tag", into what is wrong with the file or the identity. */
+/**
+ * Decrypts the age layer of an archive. Library errors such as "invalid tag" are translated into the problem with the
+ * file or the identity.
+ */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { Decrypter } from 'age-encryption';
 
 const AGE_MAGIC = Buffer.from('age-encryption.org/');
 
-/** What the manifest records about an archive. */
+/** An archive's size and hash, as recorded in the manifest. */
 export interface Checksum {
   readonly size: number;
   readonly sha256: string;
 }
 
-/** The archive's bytes are not those that were written. */
+/** The archive was modified or truncated after it was written. */
 export class DamagedArchiveError extends Error {
   override name = 'DamagedArchiveError';
 
@@ -20,14 +23,14 @@ export class DamagedArchiveError extends Error {
   }
 }
 
-/** No identity opens the archive. The message quotes no identity. */
+/** No identity decrypts the archive. The message never quotes an identity. */
 export class IdentityError extends Error {
   override name = 'IdentityError';
 }
 
 /**
- * The decrypted bytes. Each chunk is authenticated before it is yielded.
- * @param expected without it, a changed recipient in the header cannot be told from a wrong identity
+ * Yields the decrypted bytes. Each chunk is authenticated before it is yielded.
+ * @param expected needed to distinguish a modified recipient in the header from a wrong identity
  * @throws DamagedArchiveError, IdentityError; errors of `source` are passed on
  */
 export async function* decrypt(
@@ -58,7 +61,7 @@ function decrypterOf(identities: readonly string[]): Decrypter {
     try {
       decrypter.addIdentity(identity);
     } catch {
-      // No cause: the library's message quotes the identity.
+      // Omit the cause, because the library's message quotes the identity.
       throw new IdentityError(`identity ${index + 1} is not a valid age identity: it is incomplete or mistyped`);
     }
   }
@@ -81,11 +84,14 @@ async function diagnose(cause: Error, part: string, input: Measured, expected: C
   return damaged(`its ${part} was changed${expected ? '' : ' or truncated'} after it was written`);
 }
 
-/** Counts and hashes what is read. A reader that gives up does not close the source, so the rest can still be measured. */
+/**
+ * Counts and hashes the bytes read. A reader that stops early does not close the source, so the rest can still be
+ * measured.
+ */
 class Measured implements AsyncIterable<Uint8Array> {
   size = 0;
   start = Buffer.alloc(0);
-  /** What the source threw. */
+  /** The error that the source threw, if any. */
   failure: unknown;
   #ended = false;
   readonly #hash = createHash('sha256');
@@ -103,7 +109,7 @@ class Measured implements AsyncIterable<Uint8Array> {
     try {
       for await (const _ of this);
     } catch {
-      // It is in `failure`.
+      // Recorded in `failure`.
     }
   }
 
@@ -111,7 +117,9 @@ class Measured implements AsyncIterable<Uint8Array> {
     this.#chunks.return(undefined).catch(() => undefined);
   }
 
-  /** Undefined also when nothing is expected, or the source was not read to its end. */
+  /**
+   * Describes a checksum mismatch. Also returns undefined without `expected`, or if the source was not read to its end.
+   */
   mismatch(expected: Checksum | undefined): string | undefined {
     if (!expected || !this.#ended) return undefined;
     if (this.size < expected.size) return `it is truncated, with ${this.size} of ${expected.size} bytes`;

@@ -66,10 +66,10 @@ async function whatItDoes(destination: Destination): Promise<void> {
 }
 
 describe('a volume', () => {
-  it('keeps, lists and removes backups, and nothing else', () =>
+  it('stores, lists and removes backups without touching other files', () =>
     whatItDoes(new VolumeDestination(join(folder, 'volume'), 'claim backups')));
 
-  it('that cannot be written to is named', async () => {
+  it('is named in the error when it is not writable', async () => {
     const destination = new VolumeDestination(join(archiveFile, 'no-folder'), 'claim backups');
     expect(await reasonOf(destination.putText('b/x', ''))).toEqual([
       expect.stringMatching(/^Destination/),
@@ -77,8 +77,8 @@ describe('a volume', () => {
     ]);
   });
 
-  it('that is full is named', async () => {
-    // the file of a device that has no room, where the file will be written
+  it('reports DestinationFull when it is full', async () => {
+    // Redirect the temporary file to /dev/full.
     symlinkSync('/dev/full', join(folder, 'full.part'));
     const small = new VolumeDestination(folder, 'claim backups');
     expect(await reasonOf(small.putText('full', 'x'))).toEqual([
@@ -87,7 +87,7 @@ describe('a volume', () => {
     ]);
   });
 
-  it('that becomes full in the middle of a backup keeps nothing of it', async () => {
+  it('keeps no partial backup when it fills up during a write', async () => {
     mkdirSync(join(folder, 'filling', 'b'), { recursive: true });
     symlinkSync('/dev/full', join(folder, 'filling', 'b', 'manifest.json.part'));
     const small = new VolumeDestination(join(folder, 'filling'), 'claim backups');
@@ -98,7 +98,7 @@ describe('a volume', () => {
 });
 
 describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () => {
-  /** The archive takes two parts. */
+  /** Splits the test archive into two parts. */
   const IN_PARTS = { partBytes: 5 * 1024 * 1024 };
   const ARCHIVE = `b/${ARCHIVE_FILE}`;
   let server: SeaweedFs;
@@ -134,7 +134,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     (request, forward) =>
       /attempt=[12];/.test(String(request.headers['amz-sdk-request'])) ? fault(request, forward) : forward();
 
-  it('keeps, lists and removes backups, and nothing else', () => whatItDoes(bucket()));
+  it('stores, lists and removes backups without touching other files', () => whatItDoes(bucket()));
 
   it('lists all pages', async () => {
     const page = (name: string, next = '') =>
@@ -173,8 +173,8 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
   });
 
   describe.each([
-    ['in one piece', {}, 2],
-    ['in parts', IN_PARTS, 3],
+    ['uploaded in one piece', {}, 2],
+    ['uploaded in parts', IN_PARTS, 3],
   ])('an archive %s', (_, parts, uploads) => {
     it('is locked in a bucket with Object Lock, and outlives its removal', async () => {
       const [Bucket, prefix] = ['locked', randomUUID()];
@@ -206,7 +206,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       expect(names.filter((name) => /checksum|trailer|encoding|^expect$|^x-id$/.test(name))).toEqual([]);
     });
 
-    it('is refused if it is damaged on the way, and leaves no parts behind', async () => {
+    it('is refused if it is corrupted in transit, and leaves no parts behind', async () => {
       const { endpoint } = await proxy(({ method, body }, forward) => {
         if (method === 'PUT') body[0] = body[0]! ^ 1;
         return forward();
@@ -226,7 +226,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     ["a load balancer's 503 page", () => ({ status: 503, body: '<html><body>Unavailable<hr></body></html>' })],
     ['a reset connection', () => 'reset'],
     ['a lost response', (_, forward) => forward().then(() => 'reset')],
-  ])('every kind of request is repeated after %s', async (_, fault) => {
+  ])('retries every kind of request after %s', async (_, fault) => {
     const destination = bucket({ ...IN_PARTS, endpoint: (await proxy(twice(fault))).endpoint });
     await storeArchive(destination);
     expect(await list(destination)).toMatchObject([{ name: 'b' }]);
@@ -236,7 +236,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     expect(await list(destination)).toEqual([]);
   });
 
-  it('the retries of some requests do not use up those of others', async () => {
+  it('concurrent requests do not share a retry budget', async () => {
     const destination = bucket({ endpoint: (await proxy(twice(() => errorReply(500, 'InternalError')))).endpoint });
     const texts = await Promise.all(Array.from({ length: 40 }, () => destination.getText('b/x')));
     expect(new Set(texts)).toEqual(new Set([undefined]));
@@ -248,12 +248,12 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     ['an error with status 200', () => errorReply(200, 'InternalError'), ['DestinationRefused', expect.any(String)]],
     ['NoSuchUpload', () => errorReply(404, 'NoSuchUpload'), ['DestinationRefused', expect.any(String)]],
     ['NoSuchUpload after it succeeded', (_, forward) => forward().then(() => errorReply(404, 'NoSuchUpload')), 'none'],
-  ])('completing an upload is judged correctly on %s', async (_, fault, failure) => {
+  ])('determines whether an upload completed after %s', async (_, fault, failure) => {
     const { endpoint } = await proxy((request, forward) => (completes(request) ? fault(request, forward) : forward()));
     expect(await reasonOf(storeArchive(bucket({ ...IN_PARTS, endpoint })))).toEqual(failure);
   });
 
-  describe('a download that breaks', () => {
+  describe('an interrupted download', () => {
     const stored = { folder: 'downloads' };
     beforeAll(() => storeArchive(bucket(stored)));
 
@@ -305,7 +305,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     [403, 'QuotaExceeded', 'DestinationFull', 1],
     [507, 'XMinioStorageFull', 'DestinationFull', 1],
     [301, 'PermanentRedirect', 'DestinationRefused', 1],
-  ])('a lasting %i %s is reported as %s after %i attempts', async (status, code, reason, attempts) => {
+  ])('a persistent %i %s is reported as %s after %i attempts', async (status, code, reason, attempts) => {
     const { endpoint, requests } = await proxy(() => errorReply(status, code));
     const failure = await reasonOf(bucket({ endpoint }).putText('b/x', 'x'));
     expect([failure, requests.length]).toEqual([[reason, expect.stringContaining(`refused: ${code}`)], attempts]);
@@ -326,14 +326,14 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'ECONNREFUSED',
     ],
     ['an untrusted CA', async () => ({ ca: undefined }), 'DestinationUnreachable', 'certificate'],
-  ])('%s is named', async (_, change, reason, words) => {
+  ])('explains %s', async (_, change, reason, words) => {
     const destination = bucket(await change());
     const expected = [reason, expect.stringContaining(words)];
     expect(await reasonOf(destination.getText('b/x'))).toEqual(expected);
     expect(await reasonOf(list(destination))).toEqual(expected);
   });
 
-  /** A destination as a Job opens it, from these files. */
+  /** Opens a destination from mounted files, as a Job does. */
   function mounted(files: Record<string, string | Buffer>, changes: { endpoint?: string; bucket?: string } = {}) {
     const directory = mkdtempSync(join(folder, 'mounted-'));
     for (const [name, content] of Object.entries({ ca: server.ca, ...files }))
@@ -361,7 +361,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     const read = new Set<string>();
     const get = (_: object, name: string) => {
       read.add(name);
-      // Even if this test fails, no metadata service is asked.
+      // Keep the SDK from contacting a metadata service even if this test fails.
       return name === 'AWS_EC2_METADATA_DISABLED' ? 'true' : name.startsWith('AWS_') ? undefined : env[name];
     };
     process.env = new Proxy<NodeJS.ProcessEnv>(env, { get });
@@ -387,7 +387,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     const tokenOf = ({ body }: Exchange) => new URLSearchParams(body.toString()).get('WebIdentityToken');
     const asksSts = ({ method, url }: Exchange) => method === 'POST' && url.pathname === '/';
 
-    it('keeps, lists and removes backups with one session', async () => {
+    it('stores, lists and removes backups with one STS session', async () => {
       const { endpoint, requests } = await proxy();
       await whatItDoes(mounted({ token: server.token() }, { endpoint }).destination);
       expect(requests.filter(asksSts)).toHaveLength(1);
@@ -419,7 +419,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       expect(requests.filter(asksSts).map(tokenOf)).toEqual(tokens);
     });
 
-    it('repeats a request to STS after a 503', async () => {
+    it('retries an STS request after a 503', async () => {
       const { endpoint } = await proxy(twice(() => ({ status: 503, body: '' })));
       const credentials = { roleArn: ROLE_ARN, stsEndpoint: endpoint, sessionName: 'test', readToken: server.token };
       expect(await bucket({ credentials }).folders()).toEqual([]);
@@ -429,7 +429,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       ['another subject', { sub: 'system:serviceaccount:demo-alpha:default' }],
       ['another audience', { aud: ['https://kubernetes.default.svc'] }],
       ['an expired token', { exp: 1 }],
-    ])('%s fails as a refusal of STS, not as a missing permission', async (_, claims) => {
+    ])('%s is reported as an STS refusal, not as a missing permission', async (_, claims) => {
       const token = server.token(claims);
       const error = await mounted({ token })
         .destination.folders()
@@ -446,7 +446,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       await expect(denied).rejects.toThrow(ROLE_ARN);
     });
 
-    it('a file that is no token is not sent', async () => {
+    it('does not send a token file that contains no JWT', async () => {
       const { endpoint, requests } = await proxy();
       const { destination, tokenFile } = mounted({ token: 'AGE-SECRET-KEY-1EXAMPLE' }, { endpoint });
       await expect(destination.folders()).rejects.toThrow(new RegExp(`${tokenFile}.*JWT`));
