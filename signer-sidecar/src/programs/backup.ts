@@ -1,6 +1,6 @@
 /**
- * The containers of a backup's pod: one reads and writes, another, which has no key but the trial's, tries a restore. With chain data
- * one copies it before, while its node is stopped. What a program of others is to open, geth or H2, one unpacks for it.
+ * The containers of a backup pod. `copy` copies chain data while its node is stopped, `write` creates the backup,
+ * `unpack` extracts the files that geth or H2 must open, and `prove` runs the restore test with only the test's key.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { type BackupStep, readBackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
@@ -11,10 +11,10 @@ import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
 import { steps } from '../domain/backup/steps.ts';
 
-/** Where Kubernetes reads a container's last words. */
+/** Kubernetes reads a container's termination message from this file. */
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** `backup-<step> --config F`. @throws Error after it has said why */
+/** `backup-<step> --config F`. @throws Error after writing the reason to the termination message */
 export async function runBackup(step: BackupStep, configFile: string, terminationLog = TERMINATION_LOG): Promise<void> {
   const log = createLogger('info', `backup-${step}`);
   try {

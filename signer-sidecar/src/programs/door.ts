@@ -1,4 +1,4 @@
-/** `door`: puts the parts together, starts them in an order that waits for nobody, and takes them down again. */
+/** The `door` subcommand: wires up the gateway, starts it without waiting for its dependencies, and shuts it down. */
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DoorConfig, readDoorConfig, type SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -66,10 +66,10 @@ import { ReplicationWatch } from '../server/ops/replication.ts';
 import { type AuditSource, type DumpSource, OpsServer } from '../server/ops/server.ts';
 import { withObserved } from '../server/ops/signer-status.ts';
 
-/** From the deletion of a pod until every Kubernetes node has removed its endpoint. */
+/** Time from a pod's deletion until every Kubernetes node has removed its endpoint. */
 const ENDPOINT_REMOVAL_MS = 5_000;
 
-/** In a pod, also wait for clients that send a request every second. */
+/** Idle time that ends a drain in a pod. Long enough to catch clients that send one request per second. */
 const QUIET_MS = 1_500;
 
 /** Time to stop the HSM process and the database after the drain. With the drain it must fit the pod's grace period of 30 s. */
@@ -78,29 +78,29 @@ const CLEANUP_MS = 5_000;
 /** A new pod waits this long for its signer before it reports ready without it. A node must not depend on the signer's database. */
 const WARM_UP_MS = 15_000;
 
-/** So long doors that start do not try a PIN of the service token that it has refused. */
+/** Time for which a starting gateway does not retry a service PIN that the token has refused. */
 const SERVICE_PIN_SECONDS = 3_600;
 
-/** Test signatures of a token that one audit entry is for: two hours without any other. */
+/** Health-check signatures covered by one audit entry. Lasts two hours on an otherwise idle token. */
 const HEALTH_CHECKS = 240;
 
-/** What tests put in place of the real parts. */
+/** Replacement parts and timings, mostly for tests. */
 export interface DoorOverrides {
   hsm?: HsmClient;
   hsmTuning?: Partial<HsmTuning>;
   store?: Store;
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
-  /** The process' log, whose end is signed when there is a key for that. */
+  /** The process's hash-chained log. Its head is signed if the gateway has a signer. */
   chained?: ChainedLog;
-  /** Where the ledger's lines go; absent: nowhere. */
+  /** Output for ledger event lines. They are discarded by default. */
   ledgerOutput?: LineOutput;
-  /** Without the ledger's observer, which asks the node by itself. */
+  /** Disables the ledger observer, which sends its own requests to the node. */
   ledger?: false;
   tlsPollMs?: number;
-  /** Between two looks at the nodes that can be asked. */
+  /** Polling interval for the nodes. */
   lookMs?: number;
-  /** Between two checks of the database's replicas. */
+  /** Interval of the database replication check. */
   replicationMs?: number;
   drain?: Partial<DrainTimes>;
   /** Minimum duration of the preStop hook. */
@@ -116,7 +116,9 @@ export interface RunningDoor {
   stop(): Promise<void>;
 }
 
-/** @throws Error when a TLS file cannot be read or a port is taken; everything else is waited for while running */
+/**
+ * @throws Error if a TLS file cannot be read or a port is taken; all other dependencies are awaited in the background
+ */
 export async function startDoor(config: DoorConfig, log: Logger, overrides: DoorOverrides = {}): Promise<RunningDoor> {
   let tls = readTlsFiles(config.tls);
   const metrics = new Metrics();
@@ -265,7 +267,7 @@ async function startSigner(
   const signerConfig = config.signer!;
   const store = overrides.store ?? openStore(signerConfig.database, log);
   const pinKey = pinMemoryKey(signerConfig.database);
-  // called once a token is logged in to, long after there is a signer
+  // Called only after a token login, by which time `signer` is initialized.
   const testEntry: TestEntry = ({ address, id }) =>
     beginSelfTest(signer.context.audit, { address, keyId: id }, 'health check of the token', HEALTH_CHECKS);
   const pins = new SharedPinMemory(store, pinKey);
@@ -274,7 +276,7 @@ async function startSigner(
   const hsm =
     overrides.hsm ??
     (await startHsm(defined(signerConfig.hsm), log, overrides.hsmTuning, { pins, testEntry, keys, testKeyIds }));
-  // nobody brings this PIN but by its file: whoever has set it right at the token starts a door anew
+  // The service PIN comes only from its file. After correcting it on the token, an administrator restarts a gateway.
   const servicePins = new SharedPinMemory(store, pinKey, SERVICE_PIN_SECONDS);
   const service =
     signerConfig.service && (await startService(signerConfig.service, metrics, log, { pins: servicePins, testEntry }));
@@ -286,7 +288,7 @@ async function startSigner(
   const signer = new Signer({
     config: signerConfig,
     chainConfig: config.chain,
-    // replicas of a signer without nodes have one configuration, and a name each
+    // Replicas of a signer Deployment share one configuration, so each is named after its pod.
     ...(config.node.role === 'Signer' ? { node: hostname(), replicaOf: config.node.name } : { node: config.node.name }),
     organization: config.node.organization,
     hsm,
@@ -411,14 +413,14 @@ async function startSigner(
   };
 }
 
-/** The second HSM process: the service token's, which nobody has to open. */
+/** Starts the second HSM process, for the service token, which needs no user session. */
 async function startService(
   { hsm: options, keyId }: NonNullable<SignerConfig['service']>,
   metrics: Metrics,
   log: Logger,
   records: HsmRecords,
 ): Promise<{ hsm: ServiceHsm; key: CheckpointKey }> {
-  // for times without the database; the account token needs none, as users' sessions are in there
+  // Allows a login while the database is down. The account token needs no equivalent: its sessions are in the database.
   const goodPin = new GoodPin(join(tmpdir(), `service-pin-${encodeURIComponent(options.tokenSerial)}`));
   const hsm = await startHsm(
     defined(options),
@@ -431,14 +433,14 @@ async function startService(
   return { hsm, key: serviceCheckpointKey(hsm, keyId) };
 }
 
-/** Without the fields that are not there, as the HSM client wants them. */
+/** Drops undefined fields, as the HSM client's options require. */
 function defined(options: SignerConfig['hsm']): HsmOptions {
   return Object.fromEntries(
     Object.entries(options).filter(([, value]) => value !== undefined),
   ) as unknown as HsmOptions;
 }
 
-/** The HSM process if it is one that users open, as all are but tests' own. */
+/** Returns the HSM client if users unlock it with credentials. Only test stand-ins lack that. */
 function accountOf(hsm: HsmClient): AccountHsm | undefined {
   return 'credential' in hsm ? (hsm as AccountHsm) : undefined;
 }
@@ -457,7 +459,7 @@ function followPolicies(
   return { file, engine: new PolicyEngine(() => file.snapshot()) };
 }
 
-/** Without policies nothing is signed, so a signer that has none is not ready. */
+/** Adds the policy status. A signer without loaded policies signs nothing, so it is not ready. */
 function withPolicies(status: SignerStatus, file: PolicyFile | undefined): SignerStatus {
   if (file === undefined) return status;
   const policies = file.status();

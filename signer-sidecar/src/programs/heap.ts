@@ -2,13 +2,14 @@ import { setFlagsFromString } from 'node:v8';
 import { enableEarlyCollection } from '../base/garbage.ts';
 
 /**
- * A request lives for as long as the HSM takes to sign, and V8 takes what outlives two of its small collections for long-lived: it then makes
- * such objects among the old ones to begin with, several megabytes a second, and has to look through all memory every few seconds. Signatures wait
- * meanwhile. So nothing is made old, and memory may double before all of it is looked through; by itself V8 lets it grow by a third.
+ * A request lives as long as the HSM takes to sign, which outlasts two V8 scavenges. V8 then allocates such objects
+ * directly in the old generation, several megabytes per second, and runs a full collection every few seconds, which
+ * delays signatures. These flags disable that pretenuring and let the heap double between full collections; by default
+ * it grows by a third.
  */
 const FLAGS = ['--no-allocation-site-pretenuring', '--heap-growing-percent=100'];
 
-/** Sets how this process collects its garbage; to be called before there is any. */
+/** Configures garbage collection. Call it at startup, before significant allocation. */
 export function tuneHeap(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
   enableEarlyCollection();

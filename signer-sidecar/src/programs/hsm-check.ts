@@ -6,7 +6,7 @@ import { terminationMessage } from '../domain/check/termination-message.ts';
 
 /** `hsm-check --config F`: the Job of `kubectl quorum signer check`. The operator reads its termination message. */
 export async function runHsmCheck(configFile: string, terminationLog = '/dev/termination-log'): Promise<void> {
-  // As process 1 it would otherwise ignore the signal, and could still log in.
+  // As PID 1, the process would otherwise ignore the signal and could still log in.
   process.once('SIGTERM', () => process.exit(1));
   const config = checkConfigSchema.parse(JSON.parse(readFileSync(configFile, 'utf8')));
   const { findings } = await checkModule(config, CHECK_TIMES, (progress) =>
@@ -16,7 +16,8 @@ export async function runHsmCheck(configFile: string, terminationLog = '/dev/ter
 }
 
 /**
- * `hsm-wait MODULE ENVIRONMENT`: waits until the module's daemon shows a token. It succeeds either way: the next container reports the error.
+ * `hsm-wait MODULE ENVIRONMENT`: waits until the module's daemon reports a token. Always succeeds, because the next
+ * container reports the error.
  * @param environment JSON object with the module's variables
  */
 export async function runHsmWait(modulePath: string, environment: string): Promise<void> {

@@ -22,7 +22,7 @@ const config = (database: object, file = dump) => {
   return path;
 };
 
-/** What a door that opens the database afterwards dumps again. */
+/** Opens the database as a gateway would, and dumps it. */
 async function dumpOf(database: DatabaseConfig): Promise<string> {
   const store = openStore(database, log);
   await store.whenReady();
@@ -52,8 +52,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe("a backup's dump is loaded back", () => {
-  it("into a node's embedded database, once: a door opens it and has all that there was", async () => {
+describe('load-database', () => {
+  it('restores a dump into an empty embedded database, and refuses a second load', async () => {
     const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
     expect(await dumpOf(database)).toBe(made);
@@ -61,7 +61,7 @@ describe("a backup's dump is loaded back", () => {
     expect(await dumpOf(database)).toBe(made);
   });
 
-  it('not when it is cut off, and then nothing of it is there', async () => {
+  it('refuses a truncated dump and leaves the database empty', async () => {
     const short = join(folder, 'short');
     writeFileSync(short, made.split('\n').slice(0, -2).join('\n'));
     const database = { kind: 'embedded', directory: join(folder, 'third') } as const;
@@ -70,7 +70,7 @@ describe("a backup's dump is loaded back", () => {
   });
 
   it.each([{}, { certFile: '/tls.crt' }, { certFile: '/tls.crt', passwordFile: '/password' }])(
-    'not by half a login: %j',
+    'refuses incomplete Postgres credentials: %j',
     async (login) => {
       const place = { kind: 'postgres', host: 'db.example', database: 'signer', user: 'signer', caFile: '/ca.crt' };
       await expect(runLoadDatabase(config({ ...place, ...login }))).rejects.toThrow('certFile and keyFile');
@@ -78,7 +78,7 @@ describe("a backup's dump is loaded back", () => {
   );
 
   it.skipIf(postgresBinaries() === undefined)(
-    'into a Postgres, over TLS',
+    'restores a dump into Postgres over TLS',
     async () => {
       const postgres = await TestPostgres.start();
       closing.push(() => postgres.stop());

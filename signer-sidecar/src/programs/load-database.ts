@@ -1,4 +1,4 @@
-/** `load-database --config F`: loads the dump of a backup into an empty database, a Postgres or the embedded one. */
+/** `load-database --config F`: loads a backup's dump into an empty Postgres or embedded database. */
 import { createReadStream, readFileSync } from 'node:fs';
 import { PGlite } from '@electric-sql/pglite';
 import { databaseSchema } from '@quorum-operator/common/contracts/door-config.ts';
@@ -13,15 +13,15 @@ import { postgresClient } from '../domain/backup/postgres.ts';
 const file = z.string().startsWith('/');
 
 const schema = z.strictObject({
-  /** File of the backup, its pieces joined: databases/….ndjson of `kubectl quorum restore --to`. */
+  /** The reassembled dump: `databases/….ndjson` in the output of `kubectl quorum restore --to`. */
   dump: file,
   database: databaseSchema,
 });
 
 /**
- * All of it or nothing, in one transaction.
- * @returns rows by table
- * @throws Error when the dump is not whole, or the database holds something already
+ * Loads the dump in one transaction.
+ * @returns row counts by table
+ * @throws Error if the dump is incomplete or the database is not empty
  */
 export async function runLoadDatabase(configFile: string): Promise<Record<string, number>> {
   const { dump, database } = schema.parse(JSON.parse(readFileSync(configFile, 'utf8')));
@@ -58,7 +58,7 @@ async function postgres(config: PostgresConfig, lines: AsyncIterable<string>): P
     await client.query('COMMIT');
     return rows;
   } finally {
-    // what was not committed is rolled back with the connection
+    // Closing the connection rolls back an uncommitted transaction.
     await client.end();
   }
 }

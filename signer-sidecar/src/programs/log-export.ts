@@ -7,12 +7,12 @@ import { createLogger } from '../base/log.ts';
 const configuration = z.strictObject({
   logs: z.string().startsWith('/'),
   backup: z.string().startsWith('/'),
-  /** File with the private key that signs, 64 hex digits. */
+  /** File with the private signing key, as 64 hex digits. */
   keyFile: z.string().startsWith('/'),
   retentionDays: z.int().min(1),
 });
 
-/** `log-export --config F`: seals and copies what is new, once. @throws Error when the configuration or key cannot be used */
+/** `log-export --config F`: seals and copies new logs, then exits. @throws Error for an invalid configuration or key */
 export async function runLogExport(configFile: string): Promise<void> {
   const log = createLogger('info', 'log-export');
   const { keyFile, ...options } = configuration.parse(JSON.parse(readFileSync(configFile, 'utf8')));

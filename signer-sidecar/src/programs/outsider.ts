@@ -2,12 +2,13 @@ import { writeFileSync } from 'node:fs';
 import type { OutsiderFindings } from '@quorum-operator/common/contracts/evidence.ts';
 import { reach, reachRequest } from '../server/evidence/reach.ts';
 
-/** The kubelet shows what is written here in the status of the pod; 4 KiB at most. */
+/** The kubelet copies up to 4 KiB of this file into the pod's status. */
 const TERMINATION_LOG = '/dev/termination-log';
 
 /**
- * `outsider`: tries the connections in OUTSIDER_TARGETS (`address port`, one a line), says what came of them, and ends.
- * @throws Error when a target is none
+ * `outsider`: the network probe. Connects to each target in OUTSIDER_TARGETS (`address port` per line) and reports the
+ * results in its termination message.
+ * @throws Error for a malformed target
  */
 export async function runOutsider(
   text: string,

@@ -1,13 +1,13 @@
-/** `tessera-keys`: the container that gives a transaction manager its keys, in memory, before it starts. */
+/** `tessera-keys`: the init container that provides Tessera with its keys, in memory. */
 import { writeFileSync } from 'node:fs';
 import { readTesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { createLogger } from '../base/log.ts';
 import { provideKeys } from '../domain/unsealing/provide-keys.ts';
 
-/** Where Kubernetes takes the last words of a container from. */
+/** Kubernetes reads a container's termination message from this file. */
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** `tessera-keys --config F`. @throws KeysError, after it was left for the operator to read */
+/** `tessera-keys --config F`. @throws KeysError after writing it to the termination message for the operator */
 export async function runTesseraKeys(configFile: string): Promise<void> {
   const log = createLogger('info', 'tessera-keys');
   try {
@@ -22,6 +22,6 @@ function leaveWord(message: string): void {
   try {
     writeFileSync(TERMINATION_LOG, message.slice(0, 2_000), { flag: 'r+' });
   } catch {
-    // outside of Kubernetes there is none; the message goes to standard error, too
+    // The file exists only in a pod. The message also goes to standard error.
   }
 }

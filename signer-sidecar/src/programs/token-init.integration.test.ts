@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { runTokenInit } from './token-init.ts';
 
-test('a token Job that fails while DNS does not answer says so in its termination message', async () => {
+test('reports a DNS outage in the termination message of a failed token Job', async () => {
   const silent = createSocket('udp4');
   await once(silent.bind(0, '127.0.0.1'), 'listening');
   const folder = await mkdtemp(join(tmpdir(), 'token-init-'));

@@ -12,8 +12,8 @@ import { NotSeparatedError } from '../domain/token/separation.ts';
 const TERMINATION_LOG = '/dev/termination-log';
 
 /**
- * `token-init --config F`: the Job that makes an organization's tokens and keys.
- * @throws Error that says what is wrong, without any PIN
+ * `token-init --config F`: the Job that creates an organization's tokens and keys.
+ * @throws Error whose message never contains a PIN
  */
 export async function runTokenInit(
   configFile: string,

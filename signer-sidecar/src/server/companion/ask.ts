@@ -1,13 +1,13 @@
-/** Questions to transaction managers: over mutual TLS with the certificate of our own, or by a socket that only we share with ours. */
+/** HTTP clients for Tessera: mutual TLS with this pod's certificate, or the local Tessera's Unix socket. */
 import { X509Certificate } from 'node:crypto';
 import { type ClientRequest, request as plainRequest } from 'node:http';
 import { request } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import type { TlsFiles } from '../../base/tls-files.ts';
 
-/** Of silence. */
+/** Socket inactivity timeout. */
 const TIMEOUT_MS = 3_000;
-/** An answer that comes in pieces has so many times as long for all of them. */
+/** Deadline for the whole response, as a multiple of the inactivity timeout. */
 const TIMES_AS_LONG = 3;
 /** Tessera's metrics are some tens of KiB. */
 const MAX_BODY = 4 * 1024 * 1024;
@@ -15,9 +15,9 @@ const MAX_BODY = 4 * 1024 * 1024;
 export type OwnTls = () => Pick<TlsFiles, 'cert' | 'key'>;
 
 export interface Question {
-  /** Default: GET, and POST where there is a body. */
+  /** A request with a body is a POST, otherwise a GET. */
   readonly body?: string | Buffer;
-  /** Default: that of JSON where there is a body. */
+  /** The content type defaults to JSON if there is a body. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
 }
@@ -25,15 +25,15 @@ export interface Question {
 export interface Answer {
   readonly status: number;
   readonly text: string;
-  /** DER of the certificate that the server showed. */
+  /** The server's certificate, in DER. */
   readonly certificate?: Buffer;
 }
 
 export type Ask = (path: string, question?: Question) => Promise<Answer>;
 
 /**
- * Our own manager, on loopback. It has to be asked by a name that is in its certificate: its web server answers `400 Invalid SNI` to any other. Who
- * listens on loopback is not in doubt, so the certificate itself is not checked.
+ * Client for the local Tessera on loopback. The Host header must be a name in Tessera's certificate, or its web server
+ * responds with `400 Invalid SNI`. The certificate is not verified, because the peer is in this pod.
  */
 export function ownManager(base: string, tls: OwnTls): Ask {
   return (path, question) => {
@@ -48,17 +48,17 @@ export function ownManager(base: string, tls: OwnTls): Ask {
   };
 }
 
-/** Our own manager, by its unix socket. @param socketPath at most 107 bytes */
+/** Client for the local Tessera's Unix socket. @param socketPath at most 107 bytes */
 export function managerBySocket(socketPath: string): Ask {
   return (path, question) => answerTo(plainRequest({ socketPath, path, ...optionsOf(question) }), question);
 }
 
-/** Somebody else's. @param authorities who vouch for it, PEM */
+/** Client for a peer Tessera. @param trustedCas returns the CAs that may issue its certificate, as PEM */
 export function otherManager(base: string, tls: OwnTls, authorities: () => readonly string[]): Ask {
   return (path, question) => send(new URL(path, base), tls, { ca: [...authorities()] }, question);
 }
 
-/** The first host name of a certificate. */
+/** Returns the first DNS name of a certificate. */
 function nameIn(certificate: string | Buffer): string | undefined {
   return /DNS:([^,"]+)/.exec(new X509Certificate(certificate).subjectAltName ?? '')?.[1];
 }
@@ -87,8 +87,8 @@ async function send(
 }
 
 /**
- * Ends a call that has not come to its end by itself. A socket's own time-out counts silence alone, so whoever drips his answer, and he may be
- * of another organization, would be waited for without an end.
+ * Sets a deadline for a whole request. A socket timeout covers only inactivity, so a peer, possibly of another
+ * organization, could otherwise trickle its response forever.
  */
 export function endAfter(silenceMs: number, call: ClientRequest, reject: (reason: Error) => void): void {
   const timer = setTimeout(() => {

@@ -35,9 +35,9 @@ beforeAll(async () => {
   )) as [Authority, Authority, Authority];
 });
 
-describe('metrics', () => {
+describe('Tessera metrics conversion', () => {
   const labels = { consortium: 'demo', organization: 'alpha', tessera: 'alpha-tessera' };
-  it('get type, help, labels and snake case; other lines are counted', () => {
+  it('adds type, help, labels and snake case, and counts dropped lines', () => {
     const text = tesseraMetrics(
       'tessera_ThirdParty_GET_upCheck_AverageTime_ms 1.2\ntessera_ThirdParty_GET_upCheck_RequestCount 7\n<html>\n\n',
       labels,
@@ -58,7 +58,7 @@ describe('metrics', () => {
   });
 });
 
-describe('the listeners', () => {
+describe('Tessera sidecar listeners', () => {
   let folder: string;
   let tessera: Server;
   let companion: Companion;
@@ -84,7 +84,7 @@ describe('the listeners', () => {
     const socket = join(folder, 'tessera.sock');
     await new Promise<void>((resolve) => tessera.listen(socket, resolve));
     p2p = createHttpsServer(own, (request, response) => {
-      // as Jetty does
+      // Jetty rejects other host names in the same way.
       if (request.headers.host !== 'localhost') return response.writeHead(400).end('Invalid SNI');
       const [status, text] = request.url === '/resend' ? database : [200, '{}'];
       response.writeHead(status).end(text);
@@ -144,7 +144,7 @@ describe('the listeners', () => {
     });
   }
 
-  it('answer the operator: status, metrics, evidence', async () => {
+  it('serve status, metrics and evidence to the operator', async () => {
     const client = await leaf(operator, OPERATOR);
     const status = await get('/status', client);
     const { notAfter, sha256 } = JSON.parse(status.body).certificate.file;
@@ -171,10 +171,10 @@ describe('the listeners', () => {
     expect((await get('/status', client, 'POST')).status).toBe(405);
   });
 
-  it('take monitoring of this organization and refuse everybody else', async () => {
+  it("accept the organization's monitoring certificate and refuse other clients", async () => {
     await expect(get('/status')).rejects.toThrow();
     await expect(get('/status', await leaf(stranger, OPERATOR))).rejects.toThrow();
-    // An organization's authority cannot name an operator, neither the real one nor one of its own.
+    // An organization's CA cannot issue operator certificates, under any URI.
     for (const uri of [OPERATOR, 'quorum-operator://demo/alpha/operator/quorum-operator']) {
       expect((await get('/status', await leaf(organization, uri))).status).toBe(403);
     }
@@ -184,7 +184,7 @@ describe('the listeners', () => {
     expect((await get('/status', await leaf(organization, 'quorum-operator://demo/alpha/node/n'))).status).toBe(403);
   });
 
-  it('give the kubelet codes and nothing else, and follow Tessera', async () => {
+  it("answer probes with bare status codes that follow Tessera's health", async () => {
     const probe = async (path: string) => {
       const response = await fetch(`http://127.0.0.1:${companion.probesPort}${path}`);
       return [response.status, await response.text()];
@@ -221,7 +221,7 @@ describe('the listeners', () => {
       { missingKeys: ['a2V5'], database: { state: 'reachable' } },
     ],
   ])(
-    'without %s it is not ready, is not killed for that, and says what is missing',
+    'report Tessera as live but not ready without %s, and name the cause',
     async (_, take, told) => {
       const [before, had] = [database, keys];
       const probe = async (path: string) => (await fetch(`http://127.0.0.1:${companion.probesPort}${path}`)).status;
@@ -245,7 +245,7 @@ describe('the listeners', () => {
     60_000,
   );
 
-  it('answer a request that is in flight when the sidecar stops', async () => {
+  it('finish a request that is in flight when the sidecar stops', async () => {
     let stopped: Promise<void> | undefined;
     tessera.prependListener('request', ({ url }) => {
       if (url === '/metrics') stopped = companion.stop();
@@ -255,7 +255,7 @@ describe('the listeners', () => {
   });
 });
 
-it('a configuration that is wrong names its fields', () => {
+it('names the invalid fields of a configuration', () => {
   const folder = mkdtempSync(join(tmpdir(), 'companion-'));
   writeFileSync(join(folder, 'companion.json'), '{"node":{"name":"x"},"tls":{}}');
   expect(() => readCompanionConfig(join(folder, 'companion.json'))).toThrow(/node\.namespace: .*tls\.certFile: /);

@@ -1,27 +1,28 @@
-/** The embedded database for a backup: its file, as it was at one moment. */
+/** Reads a consistent copy of Tessera's embedded database file for a backup. */
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** H2's file, and that of the stand-in for Tessera, which has a format of its own. */
+/** Matches H2's file, and that of the Tessera stand-in, which has its own format. */
 const FILE = /^tessera\.(mv\.db|standin\.json)$/;
 const CHUNK_BYTES = 1024 * 1024;
-/** Longer than the clock of a file system takes from one time to the next: so a later write is seen by the file's time. */
+/** Exceeds the file system's timestamp granularity, so that any later write changes the mtime. */
 const QUIET_MS = 100;
-/** H2 writes what is new twice a second. */
+/** Maximum wait for a pause in writes. H2 flushes changes twice a second. */
 const PATIENCE_MS = 10_000;
 
 export interface DatabaseFile {
   readonly name: string;
   readonly size: number;
   /**
-   * The last piece comes only when nothing was written since before the first: what is read in full is what a kill of Tessera would leave, and from that H2 starts.
-   * @throws Error when something was written
+   * The file's chunks. A chunk is yielded only if the file is still unmodified, so a complete read equals the state
+   * after killing Tessera, from which H2 can start.
+   * @throws Error if the file was modified
    */
   readonly pieces: AsyncIterable<Uint8Array>;
 }
 
-/** @returns undefined while there is no database. @throws Error while it is written to without a break */
+/** @returns undefined if there is no database yet. @throws Error if the file is written continuously */
 export async function databaseFile(directory: string): Promise<DatabaseFile | undefined> {
   const name = (await readdir(directory)).find((file) => FILE.test(file));
   if (name === undefined) return undefined;

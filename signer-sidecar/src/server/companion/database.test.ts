@@ -5,7 +5,7 @@ import { DatabaseLook } from './database.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('a database that is away counts as such long before Tessera says so, and no look waits for it', async () => {
+it('reports a hanging database as unreachable before Tessera does, without blocking', async () => {
   const answers: ((state: DatabaseState) => void)[] = [];
   const look = new DatabaseLook(() => new Promise((resolve) => answers.push(resolve)));
   const state = async () => {
@@ -16,7 +16,7 @@ it('a database that is away counts as such long before Tessera says so, and no l
   answers[0]!({ state: 'reachable' });
   expect(await first).toEqual({ state: 'reachable' });
 
-  // the pool waits 30 s for a connection
+  // Tessera's pool waits 30 s for a connection.
   expect(await state()).toBe('reachable');
   await vi.advanceTimersByTimeAsync(10_000);
   expect(await state()).toBe('unreachable');
@@ -24,7 +24,7 @@ it('a database that is away counts as such long before Tessera says so, and no l
   answers[1]!({ state: 'unreachable', message: 'it answered 500: no connection' });
   await vi.advanceTimersByTimeAsync(0);
 
-  // what it said stands while it is asked again
+  // Tessera's last response stays in effect during the next request.
   expect(await state()).toBe('unreachable');
   answers[2]!({ state: 'reachable' });
   await vi.advanceTimersByTimeAsync(0);

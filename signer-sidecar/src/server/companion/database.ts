@@ -1,9 +1,9 @@
-/** Whether the database answers, told without waiting for one that does not. */
+/** Checks Tessera's database without blocking on a database that hangs. */
 import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 
-/** What a look waits for; a probe of the kubelet's has three seconds for all of it. */
+/** Maximum wait per check. A kubelet probe has three seconds in total. */
 const MOMENT_MS = 1_000;
-/** A manager that answers, and not to this, waits for its database: of one that is away it says so only after 30 s. */
+/** A check pending for this long means that Tessera waits for its database. Tessera itself reports that after 30 s. */
 const SILENT_MS = 10_000;
 const SILENT = {
   state: 'unreachable',
@@ -19,7 +19,7 @@ export class DatabaseLook {
     this.#ask = ask;
   }
 
-  /** @param publicKey one of the manager's own, base64 */
+  /** @param publicKey one of Tessera's own public keys, in base64 */
   async state(publicKey: string): Promise<DatabaseState> {
     this.#asked ??= { at: performance.now(), answer: this.#answer(publicKey) };
     const { at, answer } = this.#asked;
@@ -30,7 +30,7 @@ export class DatabaseLook {
     const answered = await Promise.race([answer, moment]);
     clearTimeout(timer);
     if (answered) return answered;
-    // what it said itself is worth more than that it says nothing
+    // Prefer Tessera's own error message to the generic timeout.
     return performance.now() - at < SILENT_MS || this.#last.state === 'unreachable' ? this.#last : SILENT;
   }
 

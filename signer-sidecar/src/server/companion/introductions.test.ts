@@ -8,7 +8,7 @@ const log = pino({ level: 'silent' });
 const own = { url: 'https://alpha:9000/', peers: [], keys: [{ key: 'YQ==', url: 'https://alpha:9000/' }] };
 const bravo = { key: 'Yg==', url: 'https://bravo:9000/' };
 
-/** What bravo answers: it tells of others, too, who have to tell of themselves. */
+/** Stand-in for bravo. Its response includes charlie's key, which must not be registered on bravo's word. */
 const ask: Ask = async (path) => ({
   status: 200,
   text:
@@ -17,7 +17,7 @@ const ask: Ask = async (path) => ({
       : JSON.stringify({ url: bravo.url, keys: [bravo, { key: 'Yw==', url: 'https://charlie:9000/' }] }),
 });
 
-it('a manager is told of those that it does not know, by their own words, and again when it has forgotten them', async () => {
+it("registers each unknown peer's own keys, and again after Tessera has forgotten them", async () => {
   let known: PartyInfo = own;
   const introduce = vi.fn(async (other: PartyInfo) => {
     known = { ...own, keys: [...own.keys, ...other.keys] };
@@ -43,7 +43,7 @@ it('a manager is told of those that it does not know, by their own words, and ag
   expect(introduce).toHaveBeenCalledTimes(2);
 });
 
-it('who does not answer, or is not believed, holds nobody back; a manager that does not answer itself is asked again', async () => {
+it('completes despite unreachable or rejected peers, and retries while the local Tessera is down', async () => {
   const partyInfo = vi
     .fn<() => Promise<PartyInfo | undefined>>()
     .mockResolvedValueOnce(undefined)
@@ -59,7 +59,7 @@ it('who does not answer, or is not believed, holds nobody back; a manager that d
   expect(partyInfo).toHaveBeenCalledTimes(2);
 });
 
-it('what is told has the form that managers use among themselves', () => {
+it("encodes party info in Tessera's wire format", () => {
   const told = encodePartyInfo({
     url: 'https://b/',
     peers: ['https://c/'],

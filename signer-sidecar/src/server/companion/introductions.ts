@@ -1,7 +1,9 @@
 /**
- * Makes our transaction manager know the others. A manager learns of another one's keys only when that one tells it, every few seconds and by the
- * Service: so of several pods one at a time is told, and one that is not ready yet never. It would answer that a recipient is unknown. So each
- * pod's companion asks the others what they say of themselves, and tells its own manager.
+ * Registers the peers with the local Tessera.
+ *
+ * Tessera learns a peer's keys only when that peer pushes them, every few seconds and through the Service. That reaches
+ * one pod at a time and never a pod that is not ready, which would then report recipients as unknown. So each pod's
+ * sidecar fetches the peers' party info and posts it to its own Tessera.
  */
 
 import type { NamedPeer } from '@quorum-operator/common/contracts/tessera-status.ts';
@@ -21,7 +23,7 @@ export interface IntroductionsParts {
 
 export class Introductions {
   readonly #parts: IntroductionsParts;
-  /** By name, what was said last against an introduction. */
+  /** Last registration error by peer name. */
   readonly #refusals = new Map<string, string>();
   #dueAt = 0;
   #made = false;
@@ -31,9 +33,9 @@ export class Introductions {
   }
 
   /**
-   * Begins a round where one is due.
-   * @param up whether our manager answers: one that was away has forgotten everybody
-   * @returns whether all others were tried since it came up. Who does not answer, or is refused, holds nobody back.
+   * Starts a registration round if one is due.
+   * @param up whether the local Tessera responds; after an outage it has forgotten all peers
+   * @returns whether all peers were tried since Tessera came up. An unreachable or rejected peer counts as tried.
    */
   made(up: boolean): boolean {
     if (this.#parts.peers.length === 0) return true;
@@ -50,7 +52,7 @@ export class Introductions {
     return this.#made;
   }
 
-  /** @returns false when our manager did not answer */
+  /** @returns false if the local Tessera did not respond */
   async #round(): Promise<boolean> {
     const { peers, p2p, log } = this.#parts;
     const known = await p2p.partyInfo();
@@ -82,7 +84,7 @@ export class Introductions {
   }
 }
 
-/** Tessera takes a URL with and without the slash at its end for the same. */
+/** Tessera treats a URL with and without a trailing slash as the same. */
 function normal(url: string): string {
   return URL.canParse(url) ? new URL(url).href : url;
 }

@@ -1,6 +1,6 @@
 import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 
-/** Labels that tell one transaction manager from another wherever the metrics end up. */
+/** Labels that identify one Tessera across all clusters. */
 export interface MetricLabels {
   readonly consortium: string;
   readonly organization: string;
@@ -10,8 +10,8 @@ export interface MetricLabels {
 const LINE = /^([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\{[^}]*\})?\s+(-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?|NaN|[+-]Inf)\s*$/;
 
 /**
- * Makes Tessera's bare lines (`tessera_P2P_GET_upCheck_AverageTime_ms 1.2`) into Prometheus' text format: names in
- * snake case, TYPE and HELP once a family, our labels. Lines that are not metrics are left out and counted.
+ * Converts Tessera's bare lines (`tessera_P2P_GET_upCheck_AverageTime_ms 1.2`) to the Prometheus text format, with
+ * snake-case names, TYPE, HELP and `labels`. Lines that are not metrics are dropped and counted.
  */
 export function tesseraMetrics(text: string, labels: MetricLabels): string {
   const suffix = labelText(labels);
@@ -32,7 +32,7 @@ export function tesseraMetrics(text: string, labels: MetricLabels): string {
   }
   const lines: string[] = [];
   for (const [name, { type, samples }] of [...families].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    // One family has one sample a set of labels; were two Tessera names to fall together, the last one stands.
+    // A family may have one sample per label set. If two Tessera names collide, the last one wins.
     lines.push(
       `# HELP ${name} As reported by Tessera's third-party server.`,
       `# TYPE ${name} ${type}`,
@@ -50,7 +50,7 @@ export function tesseraMetrics(text: string, labels: MetricLabels): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** `quorum_tessera_up` and nothing else, for when Tessera does not answer. */
+/** Renders `quorum_tessera_up`, which is available even while Tessera is down. */
 export function upMetric(up: boolean, labels: MetricLabels): string {
   const lines = gauge(
     'quorum_tessera_up',
@@ -61,7 +61,7 @@ export function upMetric(up: boolean, labels: MetricLabels): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Readiness, and the database where something is known of it. */
+/** Renders the readiness metric, and the database metric if its state is known. */
 export function stateMetrics(
   { ready, database }: { ready: boolean; database: DatabaseState['state'] },
   labels: MetricLabels,
@@ -84,7 +84,7 @@ function snakeCase(name: string): string {
   return name.replace(/([a-z0-9])([A-Z])/g, '$1_$2').toLowerCase();
 }
 
-/** `{name="value",…}`, escaped. */
+/** Formats labels as `{name="value",…}`, with escaping. */
 export function labelText(labels: object): string {
   const escaped = (value: string) => value.replace(/[\\"\n]/g, (found) => (found === '\n' ? '\\n' : `\\${found}`));
   return `{${Object.entries(labels)

@@ -1,12 +1,12 @@
-/** The P2P server of our own transaction manager. */
+/** Client for the local Tessera's P2P server. */
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Ask } from './ask.ts';
 import { encodePartyInfo, type PartyInfo, readPartyInfo } from './party-info.ts';
 
-/** Longer than Tessera's pool waits for a connection (30 s), so that it comes to say why there is none. */
+/** Longer than Tessera's pool waits for a connection (30 s), so that Tessera's own error is received. */
 const DATABASE_TIMEOUT_MS = 45_000;
-/** It has the other manager prove each key meanwhile. */
+/** During the request, Tessera challenges the peer to prove each key. */
 const INTRODUCTION_TIMEOUT_MS = 10_000;
 /**
  * Tessera compares API versions by name, and `/version/api` drops the "v" of the first two (VersionResource). Later names have none. Without
@@ -21,12 +21,12 @@ export class P2p {
     this.#ask = ask;
   }
 
-  /** What our manager knows of itself and others; undefined when it does not answer. */
+  /** Returns the local Tessera's party info, or undefined if it does not respond. */
   async partyInfo(): Promise<PartyInfo | undefined> {
     return readPartyInfo(this.#ask).catch(() => undefined);
   }
 
-  /** URLs of the managers that ours knows, without its own; undefined when it does not answer. */
+  /** Returns the URLs of the peers that the local Tessera knows, or undefined if it does not respond. */
   async knownParties(): Promise<string[] | undefined> {
     const known = await this.partyInfo();
     if (known === undefined) return undefined;
@@ -35,9 +35,10 @@ export class P2p {
   }
 
   /**
-   * Tells our manager of another one, as that one does itself. It believes a key only when the other manager proves to have it.
-   * @param apiVersions that the other one speaks, as its `/version/api` lists them
-   * @throws Error with what it says against it
+   * Posts a peer's party info to the local Tessera, as the peer itself would. Tessera accepts a key only after the peer
+   * proves that it has it.
+   * @param apiVersions the peer's versions, as its `/version/api` lists them
+   * @throws Error with Tessera's response if it refuses
    */
   async introduce(other: PartyInfo, apiVersions: readonly string[]): Promise<void> {
     const headers = {
@@ -50,17 +51,17 @@ export class P2p {
   }
 
   /**
-   * Whether its database answers, by asking for a payload that nobody has: it looks the hash up and says 404, or fails with 500.
-   * Nothing but the transaction manager itself needs a way to the database for that, nor its credentials.
-   * @param publicKey one of its own, base64: the request has to name a recipient
+   * Checks Tessera's database by requesting a random payload hash: 404 means that the lookup ran, 500 that it failed.
+   * The sidecar therefore needs neither access to the database nor its credentials.
+   * @param publicKey one of Tessera's own keys, in base64; the request must name a recipient
    */
   async database(publicKey: string): Promise<DatabaseState> {
     const body = JSON.stringify({ type: 'INDIVIDUAL', publicKey, key: randomBytes(64).toString('base64') });
     try {
       const { status, text } = await this.#ask('/resend', { body, timeoutMs: DATABASE_TIMEOUT_MS });
-      // a path that is not there is no answer of the database
+      // A 404 for an unknown path would not prove a database lookup.
       if (status === 404 && /hash/i.test(text)) return { state: 'reachable' };
-      // a number that differs each time would be news each time
+      // Strip the varying duration, so that the status does not change on every check.
       const message = `Tessera returned HTTP ${status}: ${text.slice(0, 300).replace(/ after \d+ms/, '')}`;
       return status >= 500 ? { state: 'unreachable', message } : { state: 'unknown', message };
     } catch (error) {
@@ -68,7 +69,7 @@ export class P2p {
     }
   }
 
-  /** The certificate that it goes by: it reads its files at its start only. */
+  /** Returns the certificate that Tessera serves. Tessera reads its certificate files only at startup. */
   async servedCertificate(): Promise<CertificateFacts | undefined> {
     try {
       const { certificate } = await this.#ask('/upcheck');
@@ -79,7 +80,7 @@ export class P2p {
   }
 }
 
-/** With its port: managers behind one gateway differ by that alone. */
+/** Includes the port, because Tesseras behind one ingress may differ only in that. */
 const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : url);
 
 /** @param certificate PEM or DER */

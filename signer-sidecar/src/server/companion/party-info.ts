@@ -1,15 +1,15 @@
-/** What a transaction manager says of itself and of those that it knows. */
+/** Tessera's party info: its URL, and the peers and keys that it knows. */
 import type { Ask } from './ask.ts';
 
 export interface PartyInfo {
   readonly url: string;
-  /** URLs of those that it tells of itself. */
+  /** URLs of the peers that this Tessera announces itself to. */
   readonly peers: readonly string[];
-  /** Public keys, base64, and whose they are. */
+  /** Public keys in base64, each with the URL of its Tessera. */
   readonly keys: readonly { readonly key: string; readonly url: string }[];
 }
 
-/** `GET /partyinfo`. @throws Error when it does not answer as Tessera does */
+/** Fetches `GET /partyinfo`. @throws Error if the response is not Tessera's */
 export async function readPartyInfo(ask: Ask): Promise<PartyInfo> {
   const { status, text } = await ask('/partyinfo');
   if (status !== 200) throw new Error(`Tessera returned HTTP ${status}`);
@@ -31,7 +31,7 @@ export async function readPartyInfo(ask: Ask): Promise<PartyInfo> {
   };
 }
 
-/** The body of `POST /partyinfo`: each text after its length, each list after its count, in eight bytes. */
+/** Encodes the body of `POST /partyinfo`. Each field and list has an eight-byte big-endian length prefix. */
 export function encodePartyInfo({ url, peers, keys }: PartyInfo): Buffer {
   const number = (value: number) => {
     const bytes = Buffer.alloc(8);

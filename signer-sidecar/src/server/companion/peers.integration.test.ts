@@ -48,7 +48,7 @@ afterAll(async () => {
   await closed(peer).catch(() => undefined);
 });
 
-test('a peer that goes away is told of once, at the second look, and again when it is back', async () => {
+test('reports a peer down after two failed polls and up again, once each', async () => {
   const at = port(peer);
   peers = [{ url: `https://localhost:${at}/` }, { url: 'https://tessera.demo-alpha.svc:9000' }, { url: 'no url' }];
   const told: string[] = [];
@@ -75,14 +75,14 @@ test('a peer that goes away is told of once, at the second look, and again when 
   expect(watcher.metrics(labels)).toBe('');
 });
 
-test('another manager of the same name is a peer; our own is none, however its URL is written', async () => {
+test('lists a same-named Tessera in another namespace as a peer, but not the local one', async () => {
   const bravo = 'https://tessera.demo-bravo.svc:9000/';
   peers = [{ url: 'https://tessera.demo-alpha.svc:9000' }, { url: bravo }];
   const p2p = new P2p(ownManager(`https://127.0.0.1:${port(own)}`, () => tls));
   expect(await p2p.knownParties()).toEqual([bravo]);
 });
 
-test('peers go by their names; one whose certificate is not vouched for, or that takes not ours, is told of with the reason', async () => {
+test('reports peers by name, with the error for an untrusted or refusing peer', async () => {
   const now = new Date();
   const stranger = await createAuthority({ commonName: 'stranger', now, days: 1 });
   const subject = {
@@ -113,7 +113,7 @@ test('peers go by their names; one whose certificate is not vouched for, or that
     log: pino({ level: 'silent' }),
   });
   await watcher.look();
-  expect(watcher.status().map(({ name }) => name)).toEqual(['bravo-tessera']); // of the others one look says nothing yet
+  expect(watcher.status().map(({ name }) => name)).toEqual(['bravo-tessera']); // One failed poll does not yet mark the others as down.
   await watcher.look();
   const [bravo, charlie, delta, echo] = watcher.status();
   expect(bravo).toMatchObject({ name: 'bravo-tessera', reachable: true, certificateExpiresAt: expect.any(String) });
@@ -123,7 +123,7 @@ test('peers go by their names; one whose certificate is not vouched for, or that
   await Promise.all([closed(closedToUs), closed(impostor)]);
 });
 
-test('one whose answer never ends is given up, and holds up no look at the others', async () => {
+test('times out a peer whose response never ends', async () => {
   const dripping = createServer(tls, ({ socket }) => {
     socket.write('HTTP/1.1 200 OK\r\n');
     const drops = setInterval(() => socket.write('x: y\r\n'), 20);

@@ -1,4 +1,4 @@
-/** Whether the other transaction managers that ours knows of can be reached, from where ours is. */
+/** Checks from this pod whether the local Tessera's peers are reachable. */
 import { X509Certificate } from 'node:crypto';
 import { request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
@@ -10,16 +10,16 @@ import type { MetricLabels } from './metrics.ts';
 import { labelText } from './metrics.ts';
 
 const TIMEOUT_MS = 3_000;
-/** Peers that are looked at, and so series. */
+/** Maximum number of peers to poll, which also bounds the metric series. */
 const MAX_PEERS = 100;
-/** One look that fails says nothing yet. */
+/** Consecutive failed polls until a peer counts as down. */
 const LOOKS = 2;
 
 export interface TesseraPeersParts {
-  /** The other managers, or URLs that ours knows of; undefined when it does not answer. */
+  /** Returns the configured peers, or else the URLs that the local Tessera knows; undefined if it does not respond. */
   known(): Promise<readonly (NamedPeer | string)[] | undefined>;
   tls(): Pick<TlsFiles, 'cert' | 'key'>;
-  /** Who vouches for peers, PEM; undefined: whose certificate a peer shows does not matter. */
+  /** Returns the CAs of the peers, as PEM. If undefined, peer certificates are not verified. */
   authorities?(): readonly string[] | undefined;
   log: Logger;
 }
@@ -92,7 +92,7 @@ export class TesseraPeers {
     );
   }
 
-  /** Asks for what says nothing, over mutual TLS: that it is answered shows that either end takes the other's certificate. */
+  /** Sends `/upcheck` over mutual TLS. A response proves that each side accepts the other's certificate. */
   #ask(url: string, peer: Peer): Promise<void> {
     const { cert, key } = this.#parts.tls();
     const ca = this.#parts.authorities?.();
@@ -126,7 +126,7 @@ export class TesseraPeers {
     });
   }
 
-  /** What was found last; peers of which nothing is known yet are left out. */
+  /** Returns the latest results, omitting peers whose state is not known yet. */
   status(): PeerStatus[] {
     return [...this.#peers].flatMap(([url, { name, up, error, expiresAt }]) =>
       up === undefined
@@ -143,7 +143,7 @@ export class TesseraPeers {
     );
   }
 
-  /** `quorum_tessera_peer_up`, one series a peer. */
+  /** Renders `quorum_tessera_peer_up`, with one series per peer. */
   metrics(labels: MetricLabels): string {
     const lines = [...this.#peers.values()].flatMap(({ name, up }) => {
       if (up === undefined) return [];

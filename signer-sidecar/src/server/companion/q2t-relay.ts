@@ -1,6 +1,7 @@
 /**
- * Serves the Q2T port of a Tessera that has forgotten a key (ADR 0044). Tessera answers 500 for the payloads of that key, and geth exits on
- * any answer but 200 and 404, so a node could never sync past them. Only those answers become 404.
+ * Serves the Q2T port of a Tessera that has forgotten a key (ADR 0044). Tessera returns 500 for the payloads of that
+ * key, and geth exits on any status but 200 and 404, so a node could never sync past them. Only those responses become
+ * 404.
  */
 import { constants } from 'node:crypto';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';

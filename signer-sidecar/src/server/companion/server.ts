@@ -34,11 +34,11 @@ export interface Companion {
   stop(): Promise<void>;
 }
 
-/** Where Tessera takes calls of nodes. */
+/** Tessera's port for its own nodes. */
 const Q2T_PORT = 9101;
 /** How long requests in flight may take once the sidecar stops. Idle connections close at once. */
 const STOP_MS = 5_000;
-/** Largest list of connections to try. */
+/** Maximum body size of `POST /reach`. */
 const MAX_BODY_BYTES = 16 * 1024;
 
 /** Starts the two listeners: mutual TLS for operator and monitoring, and plain status codes for the kubelet. */
@@ -75,7 +75,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
     tls,
     listeners: () => [
       { name: 'P2P', port: Number(new URL(config.tessera.p2p).port), mutual: true },
-      // Tessera trusts the authority of the organization's nodes there, and no other: our own certificate has to be refused.
+      // Q2T trusts only the CA of the organization's nodes, so it must refuse this pod's own certificate.
       { name: 'Q2T', port: Q2T_PORT, mutual: true, foreign: true },
       { name: 'ops', port: (ops.address() as AddressInfo).port, mutual: true },
     ],
@@ -154,7 +154,7 @@ async function answerOps(parts: OpsParts, request: IncomingMessage, response: Se
   return send(response, 404, 'text/plain', 'no such path\n');
 }
 
-/** The embedded database for the organization's backup, and nothing else. Payloads in it are encrypted, and no key is in it. */
+/** Serves the embedded database, the only path open to the backup role. It holds encrypted payloads and no keys. */
 async function answerBackup(
   { databaseDirectory }: CompanionConfig,
   request: IncomingMessage,
@@ -170,11 +170,11 @@ async function answerBackup(
     'content-disposition': `attachment; filename="${file.name}"`,
     'cache-control': 'no-store',
   });
-  // what was written to meanwhile is cut off, so that nobody takes it for the whole
+  // If the file changes midway, abort the response so that the client cannot mistake it for a complete copy.
   await pipeline(file.pieces, response).catch(() => response.destroy());
 }
 
-/** Connections from this pod, so that the operator sees what its network lets through. */
+/** Tests connections from this pod, so that the operator can check its NetworkPolicies. */
 async function answerReach(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const parsed = reachRequest.safeParse(
     await readBody(request, MAX_BODY_BYTES)
@@ -218,10 +218,10 @@ async function status({ config, watch, peers, dns, files }: OpsParts): Promise<T
   };
 }
 
-/** Codes only: this listener has no authentication, so it says nothing else. */
+/** Returns only a status code, because this listener is unauthenticated. */
 async function answerProbe(tessera: Tessera, watch: TesseraWatch, url: string): Promise<number> {
   if (url === '/livez') return 200;
-  // a database that is away is no reason to restart: it would not come back by that
+  // Liveness ignores the database, because restarting Tessera would not bring it back.
   if (url === '/livez/tessera') return (await tessera.up()) ? 200 : 503;
   if (url === '/readyz') return (await watch.ready()) ? 200 : 503;
   return 404;
@@ -237,7 +237,7 @@ function serverOptions(files: TlsFiles): ServerOptions {
     ...secureContext(files),
     requestCert: true,
     rejectUnauthorized: true,
-    // A resumed session would carry the verdict of authorities that are trusted no more.
+    // A resumed TLS session would skip verification after a CA was removed.
     secureOptions: constants.SSL_OP_NO_TICKET,
     handshakeTimeout: 10_000,
     headersTimeout: 10_000,

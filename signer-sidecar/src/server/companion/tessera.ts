@@ -4,7 +4,7 @@ const TIMEOUT_MS = 2_000;
 /** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */
 const STORE_TIMEOUT_MS = 600_000;
 
-/** The third-party server of the transaction manager beside us. */
+/** Client for the local Tessera's third-party server. */
 export class Tessera {
   readonly #ask: Ask;
   readonly #sender: string | undefined;
@@ -15,7 +15,7 @@ export class Tessera {
     this.#sender = sender;
   }
 
-  /** Whether `GET /upcheck` is answered with 200 within two seconds. */
+  /** Whether `GET /upcheck` returns 200 within two seconds. */
   async up(): Promise<boolean> {
     try {
       await this.#get('/upcheck');
@@ -25,12 +25,12 @@ export class Tessera {
     }
   }
 
-  /** Its metrics as it writes them, or undefined when it does not answer. */
+  /** Returns Tessera's raw metrics, or undefined if it does not respond. */
   async metrics(): Promise<string | undefined> {
     return this.#get('/metrics').catch(() => undefined);
   }
 
-  /** Version and public keys, as far as it answers. */
+  /** Returns Tessera's version and public keys, omitting whichever request fails. */
   async facts(): Promise<{ version?: string; publicKeys?: string[] }> {
     const [version, keys] = await Promise.all([
       this.#get('/version').catch(() => undefined),
@@ -43,8 +43,8 @@ export class Tessera {
   }
 
   /**
-   * Has it keep a payload that is never sent to anybody: the only way to see that its database takes something new.
-   * @returns the reason after a server error or no answer; otherwise undefined
+   * Stores a test payload that is never distributed. There is no other way to check that the database is writable.
+   * @returns the reason after a server error or no response; otherwise undefined
    */
   async refusalToStore(): Promise<string | undefined> {
     const body = JSON.stringify({
@@ -66,7 +66,7 @@ export class Tessera {
   }
 }
 
-/** `{"keys":[{"key":"…"}]}` */
+/** Parses `{"keys":[{"key":"…"}]}`. */
 function parseKeys(text: string): string[] {
   try {
     const { keys } = JSON.parse(text) as { keys?: { key?: unknown }[] };

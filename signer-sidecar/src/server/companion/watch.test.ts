@@ -7,7 +7,7 @@ import { TesseraWatch, type TesseraWatchParts } from './watch.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('a database that is read and takes nothing new is told of, leaves the pod ready, and is tried again soon', async () => {
+it('reports a read-only database, keeps the pod ready and retries the write soon', async () => {
   const refusalToStore = vi.fn<() => Promise<string | undefined>>().mockResolvedValue('it answered 500');
   const watch = new TesseraWatch({
     tessera: { up: async () => true, facts: async () => ({ publicKeys: ['key'] }), refusalToStore },
@@ -26,14 +26,14 @@ it('a database that is read and takes nothing new is told of, leaves the pod rea
   refusalToStore.mockResolvedValue(undefined);
   await after(11);
   expect(await after(3)).toEqual({ state: 'reachable' });
-  // what it can keep it is not asked to keep over and over
+  // After a successful write, the next one is ten minutes later.
   for (let minute = 0; minute < 9; minute++) await after(60);
   expect(refusalToStore).toHaveBeenCalledTimes(2);
   await after(120);
   expect(refusalToStore).toHaveBeenCalledTimes(3);
 });
 
-it('a manager that was not told of the others yet is not ready', async () => {
+it('is not ready until the peers are registered', async () => {
   let told = false;
   const watch = new TesseraWatch({
     tessera: {
@@ -74,11 +74,11 @@ function watching(change: Partial<TesseraWatchParts['tessera']>, parts: Partial<
   };
 }
 
-it('a pod that starts on a full database never reports it as healthy', async () => {
+it('never reports a full database as healthy after startup', async () => {
   expect(await watching({ refusalToStore: async () => 'it answered 500' })(0)).toBe('readOnly');
 });
 
-it('a write that hangs is reported, and is not repeated: each one holds a database connection', async () => {
+it('reports a hanging write and starts no second one', async () => {
   const { promise, resolve } = Promise.withResolvers<undefined>();
   const refusalToStore = vi.fn(() => promise);
   const after = watching({ refusalToStore });
@@ -89,12 +89,12 @@ it('a write that hangs is reported, and is not repeated: each one holds a databa
   expect(refusalToStore).toHaveBeenCalledTimes(1);
 });
 
-it('a write that gets no answer does not count as stored', async () => {
+it('counts a write without a response as failed', async () => {
   const tessera = new Tessera(() => Promise.reject(new Error('socket hang up')));
   expect(await tessera.refusalToStore()).toContain('socket hang up');
 });
 
-it('a database that comes back read-only after an outage is noticed at once', async () => {
+it('immediately detects a database that returns read-only after an outage', async () => {
   let database: DatabaseState = { state: 'reachable' };
   let refusal: string | undefined;
   const p2p = { database: async () => database, servedCertificate: async () => undefined };
@@ -106,7 +106,7 @@ it('a database that comes back read-only after an outage is noticed at once', as
   expect(await after(3)).toBe('readOnly');
 });
 
-it('a full volume is noticed at once, although a few bytes still fit, and so is its growth', async () => {
+it('immediately detects a nearly full volume, and its expansion', async () => {
   let free = 2 ** 30;
   const after = watching({}, { freeBytes: async () => free });
   expect(await after(0)).toBe('reachable');

@@ -1,4 +1,4 @@
-/** Looks at the transaction manager again and again, so that probes and status answer at once. */
+/** Caches Tessera's health for the probes, status and metrics. */
 
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
@@ -8,17 +8,17 @@ import type { P2p } from './p2p.ts';
 import type { Tessera } from './tessera.ts';
 import { WriteProbe } from './write-probe.ts';
 
-/** One look that finds no database says nothing yet. */
+/** Consecutive failed checks until the database counts as unreachable. */
 const LOOKS = 2;
 
 export interface Looked {
   readonly up: boolean;
   readonly version?: string;
   readonly publicKeys?: readonly string[];
-  /** Keys that it should have, and does not answer for. */
+  /** Configured public keys that Tessera does not list. */
   readonly missingKeys: readonly string[];
   readonly database: DatabaseState;
-  /** It was told of the other managers. */
+  /** Whether the peers have been registered with Tessera. */
   readonly introduced: boolean;
   readonly served?: CertificateFacts;
 }
@@ -27,7 +27,7 @@ export interface TesseraWatchParts {
   readonly tessera: Pick<Tessera, 'up' | 'facts' | 'refusalToStore'>;
   readonly p2p: Pick<P2p, 'database' | 'servedCertificate'>;
   readonly introductions: Pick<Introductions, 'made'>;
-  /** Public keys that it should have, base64. */
+  /** Public keys that Tessera must have, in base64. */
   readonly publicKeys: readonly string[];
   /** Free space on the volume of an embedded database. */
   readonly freeBytes?: (() => Promise<number | undefined>) | undefined;
@@ -48,14 +48,14 @@ export class TesseraWatch {
     this.#writes = new WriteProbe(() => parts.tessera.refusalToStore(), parts.freeBytes);
   }
 
-  /** At most two seconds old; many who ask at once cost one look. */
+  /** Returns an observation at most two seconds old. Concurrent callers share one. */
   get(): Promise<Looked> {
     const now = performance.now();
     if (this.#last === undefined || now - this.#last.at > 2_000) this.#last = { at: now, looked: this.#look() };
     return this.#last.looked;
   }
 
-  /** It answers, has its keys, was told of the others, and reaches its database. */
+  /** Whether Tessera responds, has its keys, knows its peers and reaches its database. */
   async ready(): Promise<boolean> {
     const { up, missingKeys, database, introduced } = await this.get();
     return up && missingKeys.length === 0 && introduced && database.state !== 'unreachable';

@@ -1,4 +1,4 @@
-/** Whether the database stores new payloads. A full or read-only one answers reads as usual. */
+/** Checks that the database stores new payloads. A full or read-only database still serves reads. */
 import { statfs } from 'node:fs/promises';
 
 /** Each successful probe leaves a row of some hundred bytes. */
@@ -26,7 +26,10 @@ export class WriteProbe {
     this.#freeBytes = freeBytes;
   }
 
-  /** Why payloads cannot be stored, or undefined. One write runs at a time, because a hanging one holds a database connection. */
+  /**
+   * Returns why payloads cannot be stored, or undefined. Runs one write at a time, because a hanging write holds a
+   * database connection.
+   */
   async refusal(): Promise<string | undefined> {
     const free = await this.#freeBytes?.();
     if (free !== undefined && free < MIN_FREE_BYTES) return 'the database volume has less than 1 MiB free';

@@ -1,4 +1,4 @@
 import { randomBytes } from 'node:crypto';
 
-/** A password of nobody. It is shown to the door with each call that must be refused, and must be found nowhere afterwards. */
+/** A fake password, sent to the gateway with calls that must be refused. Self-tests check that it is stored nowhere. */
 export const CANARY = `canary-${randomBytes(12).toString('hex')}`;

@@ -17,7 +17,7 @@ import { listeningSockets } from './sockets.ts';
 export interface CollectorParts {
   readonly processes: readonly ProcessToProve[];
   readonly tls: () => OwnTls;
-  /** TLS ports of the pod; asked each time, since ports are known once they are listened on. */
+  /** Returns the pod's TLS ports. A function, because the ports are known only after listening. */
   readonly listeners: () => readonly ListenerToTry[];
   readonly unixSockets?: readonly Omit<UnixSocketEvidence, 'answers'>[];
   readonly door?: DoorToTry | undefined;
@@ -26,10 +26,10 @@ export interface CollectorParts {
   readonly selfTests?: ((all: boolean) => Promise<SelfTests>) | undefined;
 }
 
-/** What is tried is tried no more often than this; who asks sooner gets the last answer. */
+/** Time for which collected evidence is reused. */
 const FRESH_MS = 8_000;
 
-/** Everything that this pod can prove about itself. Bounded: two who ask at once cost one look. */
+/** Collects this pod's evidence for the security checklist. Concurrent callers share one collection. */
 export class EvidenceCollector {
   readonly #parts: CollectorParts;
   #last: { at: number; evidence: Promise<Evidence> } | undefined;

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { tryDatabase } from './database.ts';
 
-/** An error as a server tells it. */
+/** Encodes a Postgres ErrorResponse message. */
 function error(code: string): Buffer {
   const fields = `SFATAL\0C${code}\0Mwords\0\0`;
   const length = Buffer.alloc(4);
@@ -12,13 +12,13 @@ function error(code: string): Buffer {
 }
 const asks = (method: number) => Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, method]);
 
-// with a real server: e2e/src/checklist/tessera.integration.test.ts
+// e2e/src/checklist/tessera.integration.test.ts covers a real server.
 test.each([
-  ['lets in whoever comes', asks(0), { outcome: 'admitted' }],
+  ['admits any client', asks(0), { outcome: 'admitted' }],
   ['asks for a password', asks(10), { outcome: 'asksPassword' }],
-  ['has no rule for him', error('28000'), { outcome: 'refused', error: '28000 words' }],
-  ['starts', error('57P03'), { outcome: 'unreachable', error: '57P03 words' }],
-])('a server without TLS that %s', async (_, answer, plaintext) => {
+  ['has no rule for the client', error('28000'), { outcome: 'refused', error: '28000 words' }],
+  ['is starting up', error('57P03'), { outcome: 'unreachable', error: '57P03 words' }],
+])('classifies a server without TLS that %s', async (_, answer, plaintext) => {
   const heard: string[] = [];
   const server = createServer((socket) => {
     socket.on('error', () => undefined);
@@ -42,7 +42,7 @@ test.each([
   }
 });
 
-test('one that nobody reaches has refused nobody', async () => {
+test('reports an unreachable server as unreachable, not as refusing', async () => {
   const found = await tryDatabase({ host: '127.0.0.1', port: 1, name: 'payloads', user: 'alpha' });
   expect(found).toMatchObject({
     plaintext: { outcome: 'unreachable' },

@@ -1,18 +1,18 @@
-/** Whom a Postgres server lets in that shows no certificate, or speaks no TLS: how that goes is in its frontend/backend protocol. */
+/** Probes whether a Postgres server admits clients without TLS or without a certificate, using its wire protocol. */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { DatabaseAnswer, DatabaseEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 
 const TIMEOUT_MS = 4_000;
-/** Version 3.0 of the protocol, and the number that asks for TLS in its place. */
+/** Protocol version 3.0, and the code that requests TLS in its place. */
 const PROTOCOL = 196_608;
 const SSL_REQUEST = 80_877_103;
-/** SQLSTATE class "invalid authorization specification": no rule lets such a connection in, or it lacks its certificate. */
+/** SQLSTATE class "invalid authorization specification": no rule admits the connection, or it lacks a certificate. */
 const NOT_AUTHORIZED = /^28/;
 /** PgBouncer gives every error the code 08P01, also for a server that is down. */
 const POOLER_REFUSES = /^08P01 (SSL required|login rejected|certificate authentication failed)/;
 
-/** As whom a database is asked; rules of a server differ by user and database. */
+/** The server to probe. User and database name matter, because the server's rules depend on them. */
 export interface DatabaseToTry {
   readonly host: string;
   readonly port: number;
@@ -20,7 +20,7 @@ export interface DatabaseToTry {
   readonly user: string;
 }
 
-/** Two connections that say who they are and nothing more: no password is sent, so that none can be wrong. */
+/** Opens two connections that send only the startup message. No password is sent, so no login fails. */
 export async function tryDatabase(database: DatabaseToTry): Promise<DatabaseEvidence> {
   const [plaintext, withoutCertificate] = await Promise.all([ask(database, false), ask(database, true)]);
   return { time: new Date().toISOString(), plaintext, withoutCertificate };
@@ -48,7 +48,7 @@ function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<D
       plain.once('data', (bytes: Buffer) => {
         if (bytes.toString('latin1', 0, 1) !== 'S')
           return end({ outcome: 'refused', error: 'the server does not support TLS' });
-        // whose certificate the server has does not matter here: nothing is told to it
+        // The server's certificate is not verified, because no secret is sent.
         const secure = connectTls({
           socket: plain,
           rejectUnauthorized: false,
@@ -65,7 +65,7 @@ function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<D
   });
 }
 
-/** The first message of a server: it lets in, asks for a password, or says what is wrong. */
+/** Classifies the server's first message: admitted, a password request, or an error. */
 function answerOf(bytes: Buffer): DatabaseAnswer {
   const type = bytes.toString('latin1', 0, 1);
   if (type === 'R') return { outcome: bytes.length >= 9 && bytes.readInt32BE(5) === 0 ? 'admitted' : 'asksPassword' };
@@ -80,7 +80,7 @@ function startup(user: string, database: string): Buffer {
   return message(PROTOCOL, `user\0${user}\0database\0${database}\0\0`);
 }
 
-/** Length, a number, and text: the form of all that is said before somebody is let in. */
+/** Encodes a startup-phase message: length, code and text. */
 function message(number: number, text = ''): Buffer {
   const body = Buffer.from(text);
   const head = Buffer.alloc(8);

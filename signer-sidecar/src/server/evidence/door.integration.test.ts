@@ -31,7 +31,7 @@ import { reach } from './reach.ts';
 import { runSelfTests } from './self-tests.ts';
 import { listeningSockets, parseSockets } from './sockets.ts';
 
-// A busy machine takes its time.
+// Allow for a busy host.
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const log = pino({ level: 'silent' });
@@ -39,7 +39,7 @@ let pki: TestPki;
 let chain: TestChain;
 let store: EmbeddedStore;
 let door: RunningDoor;
-/** An account that signs no more. */
+/** A retired account. */
 const OLD = { name: 'old', address: `0x${'0d'.repeat(20)}`, keyId: '02' };
 
 beforeAll(async () => {
@@ -54,7 +54,7 @@ beforeAll(async () => {
     issuers: (await makeIssuer()).config,
     upstream: { http: chain.url },
     cors: { origins: ['https://app.example'] },
-    // As in a pod: no host.
+    // No host, as in a pod.
     listen: { door: { port: 0 }, ops: { port: 0 }, probes: { port: 0 } },
     signer: {
       name: 'alpha-signer',
@@ -89,8 +89,8 @@ async function evidence(): Promise<Evidence> {
   return reply.body as Evidence;
 }
 
-describe('a door about itself', () => {
-  it('handshakes: protocol and trust, and what is refused', async () => {
+describe('gateway evidence', () => {
+  it("reports each listener's protocol, trust and refused handshakes", async () => {
     const { listeners = [] } = await evidence();
     const found = Object.fromEntries(listeners.map((one) => [one.name, one]));
     expect(found.door).toMatchObject({
@@ -106,7 +106,7 @@ describe('a door about itself', () => {
     });
   });
 
-  it('calls that must be refused, and origins', async () => {
+  it('reports the refused calls and the CORS results', async () => {
     const { door: seen, listening } = await evidence();
     expect(seen?.withoutToken.status).toBe(401);
     expect(seen?.foreignToken?.status).toBe(401);
@@ -122,7 +122,7 @@ describe('a door about itself', () => {
     expect(listening?.map(({ port }) => port)).toContain(door.ports.ops);
   });
 
-  /** What a door with another configuration tells. */
+  /** Probes the running gateway with a modified configuration and `admin_nodeInfo` response. */
   const tried = (nodeInfo: () => unknown, change: object = {}) => {
     const config = { ...testConfig(pki, { upstream: { http: chain.url } }), ...change };
     const call = async (method: string) => (method === 'admin_nodeInfo' ? nodeInfo() : []);
@@ -130,7 +130,7 @@ describe('a door about itself', () => {
     return tryDoor({ ...parts, config, chain: { call } as never });
   };
 
-  it('the database that it works with, accounts that sign no more, and both of its tokens', async () => {
+  it('reports the database kind, retired accounts and both tokens', async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
     const { body } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/status', client });
     expect(body.signer).toMatchObject({ database: { kind: 'embedded' }, retired: [OLD] });
@@ -143,7 +143,7 @@ describe('a door about itself', () => {
     });
   });
 
-  it('the chain configuration that geth tells, and none from one that does not answer', async () => {
+  it("reports geth's chain configuration, and omits it if geth does not respond", async () => {
     const told = async (...of: Parameters<typeof tried>) => (await tried(...of)).chainConfiguration;
     const settings = { config: { chainId: 83210, qbft: { blockperiodseconds: 2 } } };
     expect(await told(() => ({ protocols: { eth: settings, istanbul: settings, snap: {} } }))).toEqual(settings.config);
@@ -153,7 +153,7 @@ describe('a door about itself', () => {
     expect(await told(() => Promise.reject(new Error('starting')))).toBeUndefined();
   });
 
-  it('a burst is refused while somebody else is served, and nobody is banned for it', async () => {
+  it('reports that a burst is rate-limited while another client is served', async () => {
     let burst: Evidence['burst'];
     await until(async () => {
       burst = (await evidence()).burst;
@@ -164,7 +164,7 @@ describe('a door about itself', () => {
     expect(burst!.othersServed).toBe(true);
   });
 
-  it('self-tests of its running code, none of which signs with an account', async () => {
+  it('runs the self-tests without signing with an account key', async () => {
     let tests: SelfTests | undefined;
     await until(async () => {
       tests = (await evidence()).door?.selfTests;
@@ -176,7 +176,7 @@ describe('a door about itself', () => {
     expect(tests?.lowS).toBeUndefined();
   });
 
-  it('tries connections for the operator alone', async () => {
+  it('allows only the operator to use /reach', async () => {
     const ask = async (authority: 'operator' | 'organization', uri: string) => {
       const client = await pki.issue(pki[authority], uri);
       const body = { targets: [{ address: '127.0.0.1', port: door.ports.door }] };
@@ -193,7 +193,7 @@ describe('a door about itself', () => {
 describe('self-tests', () => {
   const chainWithout = { call: async () => '0x0', batch: async () => [] } as never;
 
-  it('have an audit entry before they sign, from which the digests follow; without it nothing is signed', async () => {
+  it('write the audit entry that their digests derive from before signing, and sign nothing without it', async () => {
     const own = new EmbeddedStore('memory://', log);
     await own.whenReady();
     const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
@@ -218,7 +218,7 @@ describe('self-tests', () => {
     await own.close();
   });
 
-  it('find the canary in what grows with every request, too', async () => {
+  it('find the canary in idempotency keys, transactions and audit entries', async () => {
     const own = new EmbeddedStore('memory://', log);
     await own.whenReady();
     const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
@@ -264,14 +264,14 @@ describe('self-tests', () => {
   });
 });
 
-describe('self-tests fail when', () => {
+describe('failing self-tests', () => {
   const audit = { node: 'n', append: async () => undefined, committed: () => undefined } as never;
   const rich = {
     call: async (method: string) => (method === 'eth_getBalance' ? '0xde0b6b3a7640000' : '0x1'),
     batch: async () => [],
   };
 
-  it('the database holds the canary, or funds are not looked at, or s is high', async () => {
+  it('report a stored canary, an unenforced funds check and a high s value', async () => {
     const tests = await runSelfTests({
       organization: 'alpha',
       queries: { query: async (sql: string) => (sql.includes('position(') ? [{ count: '1' }] : []) } as never,
@@ -285,7 +285,7 @@ describe('self-tests fail when', () => {
     expect([tests.passwords?.ok, tests.funds?.ok, tests.lowS?.ok]).toEqual([false, false, false]);
   });
 
-  it('the database does not answer', async () => {
+  it('report a failed password check when the database is down', async () => {
     const broken = { query: () => Promise.reject(new Error('down')) } as never;
     const tests = await runSelfTests({
       organization: 'alpha',
@@ -299,8 +299,8 @@ describe('self-tests fail when', () => {
   });
 });
 
-describe('listeners that are wrong', () => {
-  it('who answers without TLS, and who takes anybody where a certificate is due', async () => {
+describe('misconfigured listeners', () => {
+  it('are reported for serving plaintext or accepting a client without a certificate', async () => {
     const plain: Server = createServer((socket) => socket.on('error', () => undefined).end('HTTP/1.1 200 OK\r\n\r\n'));
     const files = readTlsFiles(pki.tls);
     const lax = createTls({ cert: files.cert, key: files.key }, (socket) =>
@@ -326,8 +326,8 @@ describe('listeners that are wrong', () => {
   });
 });
 
-describe('connections', () => {
-  it('open, closed and filtered', async () => {
+describe('reach', () => {
+  it('distinguishes open, closed and filtered ports', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as { port: number };
@@ -335,14 +335,14 @@ describe('connections', () => {
     server.close();
     await once(server, 'close');
     expect(await reach([{ address: '127.0.0.1', port }])).toMatchObject([{ outcome: 'closed' }]);
-    // An address of documentation, that leads nowhere.
+    // A documentation address (RFC 5737), which is not routed.
     const [nowhere] = await reach([{ address: '192.0.2.1', port: 9 }], 300);
     expect(nowhere!.outcome).not.toBe('open');
   });
 });
 
-describe('what the kernel says', () => {
-  it('listening sockets of IPv4 and IPv6', () => {
+describe('/proc parsers', () => {
+  it('parse IPv4 and IPv6 listening sockets', () => {
     const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 0100007F:2161 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10001        0 1 1 0
    1: 00000000:20FB 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10003        0 2 1 0
@@ -361,7 +361,7 @@ describe('what the kernel says', () => {
     expect(listeningSockets('/nowhere')).toBeUndefined();
   });
 
-  it('whether the root of a file system can be written to', () => {
+  it('detect a read-only root file system', () => {
     expect(parseReadOnlyRoot('21 1 0:1 / / ro,relatime - overlay overlay rw\n22 21 0:2 / /tmp rw - tmpfs t rw\n')).toBe(
       true,
     );

@@ -12,12 +12,12 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
 
-/** What is tried against the door of this very pod: through its listener, as a caller would. */
+/** This pod's gateway, which is probed through its listener like any client would. */
 export interface DoorToTry {
   readonly config: Pick<DoorConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
-  /** The issuers in force, where they differ from those in the configuration. */
+  /** Returns the current issuers, if they can differ from those in the configuration. */
   readonly issuers?: () => DoorConfig['issuers'];
-  /** Of the users' listener. */
+  /** Returns the port of the users' listener. */
   readonly port: () => number;
   readonly tls: () => OwnTls;
   /** geth on loopback. */
@@ -25,9 +25,9 @@ export interface DoorToTry {
 }
 
 const TIMEOUT_MS = 4_000;
-/** Nobody waits for a burst. */
+/** Can be long, because the burst runs in the background. */
 const BURST_TIMEOUT_MS = 20_000;
-/** Not to a node's certificate, that is: tracing, where it is enabled, takes a user's scope. */
+/** Methods that a node's certificate must never reach. Tracing, if enabled, requires a user's scope. */
 const NEVER_EXPOSED = [
   'admin_peers',
   'debug_traceTransaction',
@@ -38,13 +38,13 @@ const NEVER_EXPOSED = [
 const UNLISTED = 'https://checklist.invalid';
 
 /**
- * Callers are told apart by address, and limited by it. All of 127.0.0.0/8 is this host: what is tried here uses up nobody's share, and a
- * burst is nobody's ban.
+ * Rate limits apply per client address, and all of 127.0.0.0/8 is local. Separate loopback addresses keep the probes
+ * from using up a real client's allowance or getting it banned.
  */
 const CALLER = '127.0.0.1';
 const OTHERS = '127.0.3.1';
 
-/** What the door does with callers that it must refuse. */
+/** Sends requests that the gateway must refuse, and records its responses. */
 export async function tryDoor({ config, issuers, port, tls, chain }: DoorToTry): Promise<DoorEvidence> {
   const call = caller(port(), tls);
   const [origin] = config.cors.origins;
@@ -61,7 +61,7 @@ export async function tryDoor({ config, issuers, port, tls, chain }: DoorToTry):
       call('unlisted origin', { origin: UNLISTED }),
       chain.call('eth_accounts', []).catch(() => undefined),
       chain.call('rpc_modules', []).catch(() => undefined),
-      // without a geth of its own the door would ask another one, which refuses this
+      // Without a local geth, the call would go to another gateway, which refuses it.
       config.upstream === null ? undefined : chain.call('admin_nodeInfo', []).catch(() => undefined),
     ]);
   const chainConfiguration = configurationOf(nodeInfo);
@@ -87,17 +87,17 @@ function tokenOf({ tokenLabel, tokenSerial }: SignerConfig['hsm']): TokenEvidenc
   return { label: tokenLabel, serial: tokenSerial };
 }
 
-/** GoQuorum tells it with each protocol that it speaks; which of them it lists depends on the consensus. */
+/** Extracts the chain configuration. GoQuorum includes it per protocol, and the protocols depend on the consensus. */
 function configurationOf(nodeInfo: unknown): object | undefined {
   const { protocols } = (nodeInfo ?? {}) as { protocols?: Record<string, { config?: unknown } | undefined> };
   const config = protocols?.istanbul?.config ?? protocols?.eth?.config;
   return typeof config === 'object' && config !== null ? config : undefined;
 }
 
-/** More requests at once than the door takes from somebody unknown, and one from somebody else in the middle of it. */
+/** Exceeds the rate limit for unauthenticated clients, while a second client sends one request. */
 export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<BurstEvidence> {
-  // Another address each time: the door remembers for minutes who came too often.
-  // A few connections, so that it is requests that are counted and not handshakes.
+  // Use a new address each time, because bans last minutes. Use few connections, so that the request limit is hit and
+  // not the handshake limit.
   const agent = new Agent({ keepAlive: true, maxSockets: 6 });
   const localAddress = `127.0.2.${1 + (burstNumber++ % 250)}`;
   const burst = caller(port(), tls, { localAddress, agent, timeoutMs: BURST_TIMEOUT_MS });
@@ -105,7 +105,7 @@ export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<B
   const meanwhile = other('call from another client', { method: 'eth_chainId', certificate: true });
   const answers: CallEvidence[] = [];
   const refusals = () => answers.filter(({ status }) => status === 429 || status === 0).length;
-  // On a machine that is busy calls take so long that the door's allowance fills up again meanwhile: then they go on.
+  // On a busy host the calls are slow enough for the allowance to refill, so send further waves.
   for (let wave = 0; wave < MOST_WAVES && refusals() === 0; wave += 1) {
     const calls = Array.from({ length: atOnce }, () => burst('burst', { method: 'eth_blockNumber' }));
     answers.push(...(await Promise.all(calls)));
@@ -116,12 +116,12 @@ export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<B
     time: new Date().toISOString(),
     sent: answers.length,
     refused: refusals(),
-    // Whatever it answers: it did not send this caller away.
+    // Any response counts, unless it is a rate limit or overload.
     othersServed: status > 0 && status !== 429 && status !== 503,
   };
 }
 let burstNumber = 0;
-/** Of calls at once, in one burst. */
+/** Maximum waves of concurrent calls per burst. */
 const MOST_WAVES = 5;
 
 interface Call {
@@ -137,7 +137,7 @@ interface CallerOptions {
   readonly timeoutMs: number;
 }
 
-/** @returns makes one call; status 0 when the connection was closed, -1 when nothing came back in time */
+/** @returns a function that sends one call; its status is 0 for a closed connection and -1 for a timeout */
 function caller(
   port: number,
   tls: () => OwnTls,
@@ -156,7 +156,7 @@ function caller(
           path: '/',
           agent,
           timeout: timeoutMs,
-          // It is this pod's own listener; whose certificate it shows is looked at elsewhere.
+          // This is the pod's own listener. handshake.ts checks its certificate.
           rejectUnauthorized: false,
           ...(certificate ? { cert, key } : {}),
           headers: {
@@ -173,7 +173,7 @@ function caller(
           try {
             for await (const chunk of response) if (text.length < 65_536) text += chunk;
           } catch {
-            // what came is enough
+            // A partial body is enough.
           }
           const allowed = response.headers['access-control-allow-origin'];
           const code = errorCode(text);
@@ -203,7 +203,7 @@ function errorCode(text: string): number | undefined {
   }
 }
 
-/** Right in every claim, and signed by a key that nobody knows. */
+/** Creates a JWT with valid claims, signed by a throwaway key. */
 function foreignJwt(issuers: DoorConfig['issuers']): Promise<string> {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const kid = issuers[0]?.jwks.keys.find((key) => key.kid !== undefined)?.kid;

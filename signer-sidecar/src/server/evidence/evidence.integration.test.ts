@@ -29,8 +29,8 @@ Max core file size        0                    unlimited            bytes
 Max open files            1024                 524288               files     
 `;
 
-describe('parsing', () => {
-  it('reads ids, capabilities, no-new-privileges and seccomp', () => {
+describe('/proc parsers', () => {
+  it('reads IDs, capabilities, no-new-privileges and seccomp', () => {
     expect(parseStatus(status)).toEqual({
       uid: { real: 10001, effective: 10001, saved: 10001, filesystem: 10001 },
       gid: { real: 10001, effective: 10001, saved: 10001, filesystem: 10001 },
@@ -51,18 +51,18 @@ describe('parsing', () => {
     ['Seccomp:\t0', 'disabled'],
     ['Seccomp:\t1', 'strict'],
     ['Other:\t1', 'unknown'],
-  ])('%s means %s', (line, mode) => {
+  ])('reads %s as seccomp mode %s', (line, mode) => {
     expect(parseStatus(status.replace(/^Seccomp:.*$/m, line)).seccomp).toBe(mode);
   });
 
-  it('does not guess: no line, no claim', () => {
+  it('returns undefined or throws for a missing line', () => {
     expect(parseStatus(status.replace(/^NoNewPrivs.*\n/m, '')).noNewPrivileges).toBeUndefined();
     expect(() => parseStatus(status.replace(/^Uid:.*\n/m, ''))).toThrow(/no line Uid/);
     expect(() => parseStatus('')).toThrow(/no line/);
     expect(parseCoreLimit('')).toBeUndefined();
   });
 
-  it('reads the core limit with and without a bound', () => {
+  it('reads a numeric and an unlimited core limit', () => {
     expect(parseCoreLimit(limits)).toEqual({ soft: 0, hard: 'unlimited' });
   });
 
@@ -75,8 +75,8 @@ describe('parsing', () => {
   });
 });
 
-describe('reading', () => {
-  it('finds processes by user id and command, leaves others out, and lists what is missing', () => {
+describe('readEvidence', () => {
+  it('finds processes by user ID and command, and lists missing containers', () => {
     const proc = mkdtempSync(join(tmpdir(), 'proc-'));
     const process = (pid: string, uid: number, command: string, state = 'S'): void => {
       mkdirSync(join(proc, pid));
@@ -112,7 +112,7 @@ describe('reading', () => {
     }
   });
 
-  it('says that a root is not read-only where it can be written, and where only rights forbid it', () => {
+  it('does not report a root as read-only if only file permissions prevent writing', () => {
     const root = mkdtempSync(join(tmpdir(), 'root-'));
     chmodSync(root, 0o500);
     const evidence = readEvidence([], { proc: '/proc', root, now: () => new Date() });
@@ -138,9 +138,9 @@ describe('reading', () => {
   });
 
   it.runIf(process.getuid!() === 0)(
-    'is refused memory, environment and root of a neighbour with another user id',
+    'cannot access the memory, environment or root of a process with another user ID',
     async () => {
-      // Runs the reader as the sidecar's user and the neighbour as geth's, as in a pod.
+      // Run the reader as the sidecar's user and the other process as geth's, as in a pod.
       const neighbour = spawn('sleep', ['27.18'], { uid: 10001, gid: 10001 });
       try {
         // spawn() returns during exec, when the kernel may still report an empty command line.

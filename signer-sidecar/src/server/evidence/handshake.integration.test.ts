@@ -20,7 +20,7 @@ afterAll(() => pki.remove());
 
 const pem = (file: string) => readFileSync(file, 'utf8');
 
-/** Shows the organization's certificate, and trusts callers of one authority. */
+/** Probes a server that presents the organization's certificate and accepts clients of the `trusted` CA. */
 async function tried(trusted: string): Promise<ListenerEvidence> {
   const { certFile, keyFile, organizationCaFile } = pki.tls;
   const own = { cert: pem(certFile), key: pem(keyFile), organizationCa: pem(organizationCaFile) };
@@ -33,7 +33,7 @@ async function tried(trusted: string): Promise<ListenerEvidence> {
   return tryListener({ name: 'Q2T', port, mutual: true, foreign: true }, own);
 }
 
-test('a port that trusts another authority: our certificate is refused, and its own is seen all the same', async () => {
+test("reports a refusal and the server's certificate for a port that trusts another CA", async () => {
   const found = await tried(pem(pki.tls.operatorCaFile));
   expect(found).toMatchObject({
     foreign: true,
@@ -44,7 +44,7 @@ test('a port that trusts another authority: our certificate is refused, and its 
   });
 });
 
-test('one that trusts our authority after all is told as one that accepts', async () => {
+test("reports acceptance if that port trusts the organization's CA after all", async () => {
   const found = await tried(pem(pki.tls.organizationCaFile));
   expect(found.withCertificate).toMatchObject({ outcome: 'accepted', trusted: true });
 });

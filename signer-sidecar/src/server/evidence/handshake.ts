@@ -8,29 +8,29 @@ import type {
 } from '@quorum-operator/common/contracts/evidence.ts';
 import { parseBundle } from '../../base/certificates.ts';
 
-/** The operator waits for six seconds; a busy machine takes its time. */
+/** Below the operator's timeout of six seconds, but long enough for a busy host. */
 const TIMEOUT_MS = 4_000;
 const REQUEST = 'GET / HTTP/1.1\r\nhost: checklist\r\nconnection: close\r\n\r\n';
 
-/** A TLS port of the pod, and with what it is tried. */
+/** A TLS port of the pod to probe. */
 export interface ListenerToTry {
   readonly name: string;
   readonly port: number;
   readonly mutual: boolean;
-  /** It trusts another authority than the one of the pod's own certificate. */
+  /** Whether the listener trusts a different CA than the one that issued the pod's certificate. */
   readonly foreign?: boolean;
-  /** Default 127.0.0.1. */
+  /** Defaults to 127.0.0.1. */
   readonly host?: string;
 }
 
 export interface OwnTls {
   readonly cert: string;
   readonly key: string;
-  /** PEM; of the authority that has to vouch for the listener. */
+  /** PEM of the CA that must have issued the listener's certificate. */
   readonly organizationCa: string;
 }
 
-/** Tries one port in every way that matters: with and without a certificate, with an old protocol, without TLS. */
+/** Probes one port with and without a client certificate, with an old TLS version, and without TLS. */
 export async function tryListener(
   { name, port, mutual, foreign = false, host = '127.0.0.1' }: ListenerToTry,
   own: OwnTls,
@@ -39,7 +39,7 @@ export async function tryListener(
   const [withoutCertificate, withCertificate, oldProtocol, plaintext] = await Promise.all([
     handshake(to, own.organizationCa, {}),
     mutual ? handshake(to, own.organizationCa, { cert: own.cert, key: own.key }) : undefined,
-    // The lowest level of security is for this client alone: without it OpenSSL would not even offer these.
+    // Security level 0 applies only to this client. Without it, OpenSSL would not offer these versions.
     handshake(to, own.organizationCa, {
       cert: own.cert,
       key: own.key,
@@ -67,8 +67,8 @@ export async function tryUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'>)
 }
 
 /**
- * Accepted is who gets an answer, not who ends a handshake: with TLS 1.3 a client learns only afterwards that its certificate was
- * not taken.
+ * Tries one TLS connection. Only a response counts as accepted, because with TLS 1.3 a client learns after the
+ * handshake that its certificate was rejected.
  */
 export function handshake(
   to: { readonly host: string; readonly port: number },
@@ -96,7 +96,7 @@ export function handshake(
       socket.write(REQUEST);
     });
     socket.once('data', () => end({ outcome: 'accepted', ...(server ?? shownBy(socket, organizationCa)) }));
-    // Slow is not refused: who says nothing has proved nothing.
+    // A timeout does not prove a refusal.
     socket.once('timeout', () => end({ outcome: 'unreachable', error: 'timed out without a response' }));
     const failed = (error: string) =>
       end(
@@ -131,7 +131,7 @@ function answersPlaintext(to: NetConnectOpts): Promise<boolean> {
       resolve(answered);
     };
     socket.once('connect', () => socket.write(REQUEST));
-    // A TLS alert is bytes, too, but no answer.
+    // A TLS alert also arrives as data, but is not an HTTP response.
     socket.once('data', (bytes) =>
       end(
         /^HTTP\/1\.[01] [2345]/.test(bytes.toString('latin1')) && !/^HTTP\/1\.[01] 400/.test(bytes.toString('latin1')),

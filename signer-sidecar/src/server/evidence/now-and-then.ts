@@ -1,9 +1,12 @@
-/** Milliseconds between two tries. */
+/** Interval between runs after a good result. */
 const EVERY_MS = 300_000;
-/** What did not come out well may have been tried while something was still starting. */
+/** Shorter interval after a bad result, which may stem from a component that was still starting. */
 const AGAIN_MS = 25_000;
 
-/** What is too dear, or too loud at somebody else's server, to be tried with each look. Nobody waits for it: it is told with the next look. */
+/**
+ * Runs a probe in the background every few minutes, for probes that are expensive or noisy on another server. Callers
+ * get the previous result and never wait.
+ */
 export class NowAndThen<T> {
   readonly #work: () => Promise<T>;
   readonly #isGood: (found: T) => boolean;
@@ -16,7 +19,7 @@ export class NowAndThen<T> {
     this.#isGood = isGood;
   }
 
-  /** What the last try has found; it says itself of when it is. */
+  /** Returns the last result, which carries its own timestamp, and starts a run if one is due. */
   latest(): T | undefined {
     const good = this.#found !== undefined && this.#isGood(this.#found);
     const due = performance.now() - this.#endedAt > (good ? EVERY_MS : AGAIN_MS);
@@ -30,7 +33,7 @@ export class NowAndThen<T> {
       this.#found = await this.#work();
       this.#endedAt = performance.now();
     } catch {
-      // the next look tries again
+      // The next call of `latest` retries.
     } finally {
       this.#running = false;
     }

@@ -1,6 +1,6 @@
 import type { Capabilities, Ids, Limit, SeccompMode } from '@quorum-operator/common/contracts/evidence.ts';
 
-/** What `/proc/<pid>/status` says that evidence needs. */
+/** The fields of `/proc/<pid>/status` that evidence needs. */
 export interface ProcessStatus {
   readonly uid: Ids;
   readonly gid: Ids;
@@ -51,7 +51,7 @@ function ids(text: string): Ids {
   return { real: real!, effective: effective!, saved: saved!, filesystem };
 }
 
-/** Finds `Max core file size` in `/proc/<pid>/limits`; undefined when the line is not there. */
+/** Parses `Max core file size` in `/proc/<pid>/limits`. Returns undefined if the line is missing. */
 export function parseCoreLimit(text: string): { soft: Limit; hard: Limit } | undefined {
   const found = /^Max core file size\s+(\S+)\s+(\S+)/m.exec(text);
   return found === null ? undefined : { soft: limit(found[1]!), hard: limit(found[2]!) };
@@ -76,7 +76,7 @@ export function parseReadOnlyRoot(text: string): boolean | undefined {
   let found: boolean | undefined;
   for (const line of text.split('\n')) {
     const [, , , , point, options] = line.split(' ');
-    // The last one covers those before.
+    // A later mount hides earlier ones.
     if (point === '/') found = options?.split(',').includes('ro') === true;
   }
   return found;

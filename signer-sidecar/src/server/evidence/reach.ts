@@ -2,15 +2,17 @@ import { connect } from 'node:net';
 import type { ReachEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { z } from 'zod';
 
-/** Shorter than the operator waits for the answer. */
+/** Below the operator's request timeout. */
 const TIMEOUT_MS = 2_000;
 
-/** The body of `POST /reach`. Addresses only: a name would be looked up, and say nothing about policies. */
+/**
+ * Body of `POST /reach`. Only IP addresses are allowed, so that a DNS failure cannot be mistaken for a NetworkPolicy.
+ */
 export const reachRequest = z.strictObject({
   targets: z.array(z.strictObject({ address: z.union([z.ipv4(), z.ipv6()]), port: z.int().min(1).max(65535) })).max(16),
 });
 
-/** Tries connections and says nothing over them: whether the network lets them through is all that is asked. */
+/** Tests whether TCP connections to the targets can be opened. Sends no data. */
 export function reach(
   targets: z.infer<typeof reachRequest>['targets'],
   timeoutMs = TIMEOUT_MS,

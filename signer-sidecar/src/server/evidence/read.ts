@@ -10,14 +10,14 @@ import type {
 } from '@quorum-operator/common/contracts/evidence.ts';
 import { parseCommandLine, parseCoreLimit, parseReadOnlyRoot, parseStatus } from './parse.ts';
 
-/** The first process of a pod whose containers share their processes is the one that keeps its namespaces (`pause`). */
+/** PID of the `pause` process in a pod with a shared process namespace. */
 const PAUSE = 1;
 const MOST_OTHERS = 20;
 
 export interface EvidenceSources {
-  /** `/proc`; another folder in tests. */
+  /** Path of `/proc`. Tests override it. */
   readonly proc: string;
-  /** `/`; another folder in tests. */
+  /** Path of `/`. Tests override it. */
   readonly root: string;
   readonly now: () => Date;
 }
@@ -25,8 +25,8 @@ export interface EvidenceSources {
 const system: EvidenceSources = { proc: '/proc', root: '/', now: () => new Date() };
 
 /**
- * Reads, without privilege and without exec, what the kernel says about the neighbours in the pod (which shares its
- * process namespace) and about this container. A container whose process is not there is listed as missing.
+ * Reads evidence about this container and the pod's other processes from /proc, without privileges or exec. The pod
+ * must share its process namespace. A container without a matching process is listed as missing.
  */
 export function readEvidence(wanted: readonly ProcessToProve[], sources: EvidenceSources = system): Evidence {
   const pids = readdirSync(sources.proc).filter((name) => /^\d+$/.test(name));
@@ -54,7 +54,7 @@ export function readEvidence(wanted: readonly ProcessToProve[], sources: Evidenc
   };
 }
 
-/** None for one that has ended, or only waits to be told of. */
+/** Describes an unexpected process. Returns nothing for `pause`, an exited process or a zombie. */
 function readOther(proc: string, pid: number): OtherProcess[] {
   const status = read(join(proc, String(pid), 'status'));
   if (pid === PAUSE || status === undefined || /^State:\s+[ZX]/m.test(status)) return [];
@@ -63,7 +63,7 @@ function readOther(proc: string, pid: number): OtherProcess[] {
   return [{ pid, uid: parseStatus(status).uid.effective, program: name.slice(0, 100) }];
 }
 
-/** The owner of `/proc/<pid>` is no proof (it is root for processes that cannot be dumped), so `status` is asked. */
+/** Reads the UID from `status`, because `/proc/<pid>` is owned by root for non-dumpable processes. */
 function belongs(folder: string, wanted: ProcessToProve): boolean {
   const status = read(join(folder, 'status'));
   if (status === undefined) return false;
@@ -93,7 +93,7 @@ function readProcess(proc: string, pid: number, container: string): ProcessEvide
       memory: access(() => closeSync(openSync(join(folder, 'mem'), constants.O_RDONLY))),
       environment: access(() => closeSync(openSync(join(folder, 'environ'), constants.O_RDONLY))),
       root: access(() => {
-        // Following the link needs the right to trace the process; so does reading where it leads.
+        // Both reading and following the link require ptrace access to the process.
         readlinkSync(join(folder, 'root'));
         statSync(`${join(folder, 'root')}/.`);
       }),
@@ -101,13 +101,13 @@ function readProcess(proc: string, pid: number, container: string): ProcessEvide
   };
 }
 
-/** Whether the root of a process' file system is mounted read-only; nothing where the kernel does not tell. */
+/** Returns whether a process's root is mounted read-only, or nothing if mountinfo does not show it. */
 function rootOf(mounts: string | undefined): { readOnlyRoot?: boolean } {
   const readOnlyRoot = mounts === undefined ? undefined : parseReadOnlyRoot(mounts);
   return readOnlyRoot === undefined ? {} : { readOnlyRoot };
 }
 
-/** Tries to write to the root of the file system, as an intruder would. */
+/** Tests the root file system by trying to create a file in it. */
 function readOwn(root: string): OwnEvidence {
   const probe = join(root, `.read-only-probe-${process.pid}`);
   let readOnlyRoot = false;
@@ -130,7 +130,7 @@ function access(attempt: () => void): Access {
   }
 }
 
-/** The file's text, or undefined when it is gone or closed to us. */
+/** Returns the file's text, or undefined if it is missing or unreadable. */
 function read(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');

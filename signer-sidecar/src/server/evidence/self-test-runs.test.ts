@@ -2,7 +2,7 @@ import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import { expect, it, vi } from 'vitest';
 import { SelfTestRuns } from './self-test-runs.ts';
 
-it('a run that hangs does not keep the next from being made, and is not told when it ends late', async () => {
+it('starts a new run despite a hanging one, and discards the late result', async () => {
   const ends: ((tests: SelfTests) => void)[] = [];
   let now = 0;
   const runs = new SelfTestRuns(
@@ -27,7 +27,7 @@ it('a run that hangs does not keep the next from being made, and is not told whe
   await became('third');
 });
 
-it('tests that fail are made again soon', async () => {
+it('reruns failed self-tests after 25 seconds', async () => {
   let made = 0;
   let now = 0;
   const runs = new SelfTestRuns(
@@ -48,7 +48,7 @@ it('tests that fail are made again soon', async () => {
   expect(made).toBe(2);
 });
 
-it('what somebody else can break is looked at with each look, and the rest every few minutes', async () => {
+it('reruns the quick self-tests between full runs', async () => {
   const runs: boolean[] = [];
   let now = 0;
   let leaked = false;

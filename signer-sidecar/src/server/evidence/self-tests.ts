@@ -18,7 +18,7 @@ import { CANARY } from './canary.ts';
 
 const derived = promisify(pbkdf2);
 
-/** Tables that hold what users gave or did, and stay small. */
+/** Small tables that hold user input or activity. They are searched in full. */
 const TABLES = [
   'organizations',
   'credentials',
@@ -33,8 +33,8 @@ const TABLES = [
 ] as const;
 
 /**
- * Those that grow with every request: so many of the newest rows are looked at (of each chain, or account), by an index. Of a transaction
- * all but its bytes, which are hex.
+ * In tables that grow with every request, only this many of the newest rows per chain or account are searched, by
+ * index. A transaction's raw bytes are skipped, because they are hex.
  */
 const NEWEST = 1_000;
 const GROWING = [
@@ -43,32 +43,32 @@ const GROWING = [
      SELECT concat_ws(' ', issuer, subject, node, request_hash, private_args, error) AS line FROM transactions
      WHERE address = a.address AND status IN ('signed', 'sent', 'mined') ORDER BY nonce DESC LIMIT ${NEWEST}) AS t`,
 ] as const;
-/** $2: the node whose chains they are. */
+/** Selects the newest audit entries of the chains of node $2. */
 const AUDIT = `SELECT a.line FROM audit_heads h CROSS JOIN LATERAL (
      SELECT entry AS line FROM audit WHERE writer = h.writer ORDER BY sequence DESC LIMIT ${NEWEST}) AS a
    WHERE h.writer = $2 OR starts_with(h.writer, $2 || '/')`;
 
-/** Files of the door's folder that are looked through; it has a handful. */
+/** Limits for searching the gateway's temporary directory, which holds only a few files. */
 const MOST_FILES = 100;
 const MOST_BYTES = 1_048_576;
 
-/** Half of the order of secp256k1: greater values of s are refused by the chain (EIP-2). */
+/** Half the order of secp256k1. The chain rejects larger s values (EIP-2). */
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
 export interface SelfTestParts {
   readonly organization: string;
   readonly queries: Queries;
   readonly chain: ChainClient;
-  /** Of the service token. Absent: nothing is signed, least of all with an account's key. */
+  /** The service token's key. If absent, the signature test is skipped; account keys are never used. */
   readonly key: CheckpointKey | undefined;
   readonly audit: Pick<AuditLog, 'node' | 'commit'>;
-  /** What the process has written outside of the database; absent where its log is not its own. */
+  /** The process's log and writable directory. Absent if the process does not own its log. */
   readonly written?: { readonly log: Pick<ChainedLog, 'leaks'>; readonly folder: string } | undefined;
 }
 
 /**
- * Runs the code that serves users with values that belong to nobody. About 0.5 s of one thread beside the event loop.
- * @param all false: only those that find what the database or the node has come to, which cost some queries
+ * Runs the production code paths with dummy values. Takes about 0.5 s in a worker thread.
+ * @param all if false, runs only the tests that depend on the database or the node, which cost a few queries
  */
 export async function runSelfTests(parts: SelfTestParts, all = true): Promise<SelfTests> {
   if (!all) {
@@ -94,14 +94,16 @@ async function tested(test: () => Promise<SelfTest>): Promise<SelfTest> {
   }
 }
 
-/** Seals a canary under a canary password, looks for both in everything that would be stored, and opens it with a wrong password. */
+/**
+ * Seals a dummy PIN under the canary password, checks that neither is stored in plaintext, and tries a wrong password.
+ */
 async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; userSecrets: SelfTest }> {
   const { organization } = parts;
   const password = CANARY;
   const pin = randomBytes(8).toString('hex');
   const salt = newSalt();
   const bound = context.credential(organization, 1, 1);
-  // In a thread of the pool, as the HSM process does it in one of its own.
+  // Derive in the thread pool, off the event loop, as the HSM process does in its own thread.
   const derive = (text: string) => derived(text, Buffer.from(salt, 'base64'), ITERATIONS, KEY_BYTES, 'sha256');
   const key = await derive(password);
   const credential = {
@@ -132,7 +134,7 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
   return { passwords, userSecrets };
 }
 
-/** Searches what the door has stored and written for the password that each call of the operator's looks brings along. */
+/** Searches the database, log and files for the canary password that the evidence probes send. */
 async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
   const rows = await textsWith(queries, CANARY, audit.node);
   const lines = written?.log.leaks ?? 0;
@@ -141,7 +143,7 @@ async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts)
   return { ok: rows + lines + files === 0, shown };
 }
 
-/** How many files hold a text. The root file system is read-only, so that this folder has all that the door can write. */
+/** Counts the files that contain `text`. The root file system is read-only, so the gateway can write only here. */
 async function filesWith(folder: string, text: string): Promise<number> {
   const entries = await readdir(folder, { withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).slice(0, MOST_FILES);
@@ -151,7 +153,7 @@ async function filesWith(folder: string, text: string): Promise<number> {
       try {
         return (await stat(path)).size <= MOST_BYTES && (await readFile(path)).includes(text);
       } catch {
-        // gone, or another's
+        // The file was deleted, or belongs to another user.
         return false;
       }
     }),
@@ -160,8 +162,8 @@ async function filesWith(folder: string, text: string): Promise<number> {
 }
 
 /**
- * How many rows hold a text.
- * @param node whose chains of the audit log are looked at: others look at theirs
+ * Counts the database rows that contain `text`.
+ * @param node only this gateway's audit chains are searched; other gateways search their own
  */
 async function textsWith(queries: Queries, text: string, node: string): Promise<number> {
   const count = async (lines: string, ...more: string[]) => {
@@ -186,7 +188,7 @@ function throwsTampered(open: () => unknown): boolean {
   }
 }
 
-/** An account that nobody has, so that it has nothing: the check must say so, before anything is signed. */
+/** Checks that the funds check rejects a transfer from a random, empty account. */
 async function fundsAreChecked({ queries, chain }: SelfTestParts): Promise<SelfTest> {
   const address = `0x${randomBytes(20).toString('hex')}`;
   try {
@@ -207,7 +209,7 @@ async function signaturesAreLow(key: CheckpointKey, { audit }: SelfTestParts): P
   const account = key.name();
   if (account === undefined) throw new Error('the service token is not logged in');
   for (const digest of await beginSelfTest(audit, account, 'schedule of self-tests', count)) {
-    // Before it gives a signature away the client has recovered the key from it.
+    // `sign` has already verified that the signature recovers to the key.
     const { s } = await key.sign(digest);
     if (BigInt(s) <= HALF_ORDER) low += 1;
   }

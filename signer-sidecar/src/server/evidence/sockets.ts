@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ListeningSocket } from '@quorum-operator/common/contracts/evidence.ts';
 
-/** `st` of a socket that listens, as the kernel prints it. */
+/** Value of the `st` column for a listening socket. */
 const LISTEN = '0A';
 
 /**
- * TCP sockets that somebody in the pod listens on; all containers share its network.
- * @returns undefined where the kernel does not tell
+ * Lists the listening TCP sockets of the whole pod, whose containers share one network namespace.
+ * @returns undefined if /proc/net cannot be read
  */
 export function listeningSockets(proc = '/proc'): ListeningSocket[] | undefined {
   const tables = ['tcp', 'tcp6'].flatMap((table) => {
@@ -20,7 +20,7 @@ export function listeningSockets(proc = '/proc'): ListeningSocket[] | undefined 
   return tables.length === 0 ? undefined : tables.flatMap(parseSockets);
 }
 
-/** Parses `/proc/net/tcp` or `tcp6`: `sl local_address rem_address st … uid`. Addresses are in the byte order of the host. */
+/** Parses `/proc/net/tcp` or `tcp6`: `sl local_address rem_address st … uid`. Addresses are in host byte order. */
 export function parseSockets(text: string): ListeningSocket[] {
   return text
     .split('\n')

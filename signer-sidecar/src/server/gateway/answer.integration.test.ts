@@ -8,7 +8,7 @@ import { draining } from '../../base/errors.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
 import { refuseMalformed, refuseUpgrade } from './answer.ts';
 
-test('a TLS handshake that takes too long ends its connection: the request behind it is not told to be no HTTP', async () => {
+test('closes the connection without an HTTP error after a TLS handshake timeout', async () => {
   const pki = await TestPki.create();
   const { cert, key } = readTlsFiles(pki.tls);
   const server = createServer({ cert, key, handshakeTimeout: 50 });
@@ -29,7 +29,7 @@ test('a TLS handshake that takes too long ends its connection: the request behin
   }
 });
 
-test('a client that is refused and keeps its end open is cut off: a door that stops would wait for it', async () => {
+test('destroys the socket of a refused client that keeps its end open', async () => {
   const server = createTcpServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', allowHalfOpen: true });

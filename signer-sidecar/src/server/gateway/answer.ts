@@ -1,4 +1,4 @@
-/** How answers and refusals are written to the wire. */
+/** Writes responses and refusals to the wire. */
 import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { malformedHttp, type RpcError } from '../../base/errors.ts';
@@ -19,8 +19,8 @@ function headersOf(error: RpcError | undefined): Record<string, string> {
 }
 
 /**
- * Writes an answer; nothing of it may be cached, since it is for one user.
- * @param charged accounts for the body until it is read; absent for refusals, which are short
+ * Writes a response. It is never cacheable, because it belongs to one user.
+ * @param charged charges the body to the memory budget until it is read; absent for refusals, which are short
  */
 export function write(
   response: ServerResponse,
@@ -33,7 +33,7 @@ export function write(
     'content-length': lengthOf(parts),
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
-    // an address may have a ticket in it
+    // The URL may contain a ticket.
     'referrer-policy': 'no-referrer',
     ...headersOf(error),
     ...headers,
@@ -42,20 +42,20 @@ export function write(
   else charged.unread.send(response, parts, charged.reader);
 }
 
-/** The body that refuses a whole request. */
+/** Builds the body that refuses a whole request. */
 export function refusalText(error: RpcError, dialect: Dialect | undefined): string {
   return JSON.stringify(inDialect(dialect, failure(null, error)));
 }
 
-/** The answer that refuses every call of a message under its own id, so that a WebSocket client can match them. */
+/** Builds a response that refuses each call under its own ID, so that a WebSocket client can match them. */
 export function refuseCalls(parsed: ParsedBody, error: RpcError, dialect?: Dialect): string {
   const answers = parsed.calls.map(({ id }) => inDialect(dialect, failure(id, error)));
   return exactIds(parsed, JSON.stringify(parsed.batch ? answers : answers[0]));
 }
 
 /**
- * What is no HTTP, or comes too late, is answered by no handler. Errors of TLS and of connections come here, too: an answer to a
- * handshake that took too long would be taken for one to the good request behind it, and say that it is never to be sent again.
+ * Handles `clientError`: responds to malformed or timed-out HTTP. TLS and connection errors arrive here too and only
+ * close the socket. A client would take a response for a final refusal of its valid request.
  */
 export function refuseMalformed(error: Error & { code?: string }, socket: Duplex): void {
   const ofHttp = error.code?.startsWith('HPE_') || error.code === 'ERR_HTTP_REQUEST_TIMEOUT';
@@ -63,10 +63,10 @@ export function refuseMalformed(error: Error & { code?: string }, socket: Duplex
   else socket.destroy();
 }
 
-/** How long a client that was refused has to read why and close its end. */
+/** Time for a refused client to read the response and close its end. */
 const CLOSE_MS = 1_000;
 
-/** Answers a WebSocket's handshake with an error. */
+/** Responds to a WebSocket handshake with an error. */
 export function refuseUpgrade(socket: Duplex, error: RpcError, dialect?: Dialect): void {
   const body = refusalText(error, dialect);
   const headers = {
@@ -76,6 +76,6 @@ export function refuseUpgrade(socket: Duplex, error: RpcError, dialect?: Dialect
   };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
   socket.end(`HTTP/1.1 ${error.httpStatus} Refused\r\nconnection: close\r\n${lines.join('')}\r\n${body}`);
-  // no server looks after this connection any more: a client that keeps its end open would hold it, and the door when it stops
+  // The HTTP server no longer tracks this socket. A client that keeps it open would otherwise block shutdown.
   setTimeout(() => socket.destroy(), CLOSE_MS).unref();
 }

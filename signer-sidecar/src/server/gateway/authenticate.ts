@@ -1,4 +1,4 @@
-/** Who is asking: a token, else a ticket, else a client certificate, else nobody. Failures are counted per address. */
+/** Authenticates a request by JWT, else by ticket, else by client certificate. Failures are counted per address. */
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
@@ -26,11 +26,11 @@ const observing = [
   'rpc://web3_*',
 ];
 
-/** What a certificate's role may do at the users' door. Nobody signs with a certificate: signing is for users. */
+/** Scopes of each certificate role at the users' listener. No certificate may sign: signing is only for users. */
 const scopesByRole: Record<CertificateRole, Scopes> = {
   operator: new Scopes(observing),
   monitoring: new Scopes(observing),
-  // the organization's other doors: what users may have passed to a node, and the way to the transaction manager
+  // The organization's other gateways forward their users' calls and Tessera requests.
   node: new Scopes([...PASSED_METHODS, ...PRIVATE_METHODS].map((method) => `rpc://${method}`)),
   signer: new Scopes([]),
   tessera: new Scopes([]),
@@ -38,33 +38,35 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
   backup: new Scopes([]),
 };
 
-/** Where a turn is taken, and by whose key. */
+/** A rate limiter and the key to charge. */
 type Turn = [limiter: RateLimiter, key: string];
 
-/** By what a request says who it is from; with neither, by its connection's certificate. */
+/** The credentials in a request. With neither, the connection's certificate is used. */
 interface Shown {
   token: string | undefined;
   ticket: string | undefined;
 }
 
 export class Authenticator {
-  /** Addresses from which nothing but refused requests come. */
+  /** Addresses that send only refused requests. */
   readonly bans = new Bans();
   readonly #tokens: TokenVerifier;
   readonly #tickets: Tickets | undefined;
   readonly #own: { consortium: string; organization: string };
   readonly #trusted: () => TrustedAuthorities;
   /**
-   * Turns of requests whose token or certificate is not known yet to be good; a good one gives its turn back. By address, where many
-   * may share one: when a flood has taken all its turns, there are others for who may be good.
+   * Per-address limits for requests with unverified credentials. A valid credential is refunded. Many clients may share
+   * an address, so plausible credentials have a second allowance that a plain flood does not use up.
    */
   readonly #strangers = new RateLimiter({ perSecond: 20, burst: 60 });
   readonly #likely = new RateLimiter({ perSecond: 20, burst: 60 });
-  /** By user, of whom a good token was here before: a flood would have to know their names. Few, since all of them add up. */
+  /**
+   * Per-user allowance for previously verified users, whose names a flood would have to know. Small, as they add up.
+   */
   readonly #returning = new RateLimiter({ perSecond: 0.2, burst: 5 });
   readonly #certificates = new WeakMap<object, Identity>();
 
-  /** @param tickets absent: this door has no database to keep them in */
+  /** @param tickets absent if this gateway has no database for tickets */
   constructor(
     tokens: TokenVerifier,
     tickets: Tickets | undefined,
@@ -121,7 +123,7 @@ export class Authenticator {
     throw rateLimited(wait, 'address');
   }
 
-  /** What is further down costs a look at the request, and is come to only when the first is taken. */
+  /** Yields the allowances to try, in order. Lazy, because the later ones require decoding the token. */
   *#turns(request: IncomingMessage, { token, ticket }: Shown, address: string): Generator<Turn> {
     yield [this.#strangers, address];
     const claim = token === undefined ? undefined : this.#tokens.claim(token);
@@ -153,20 +155,20 @@ export class Authenticator {
   }
 }
 
-/** One that an authority of ours has signed: TLS has looked. A session that is resumed counts as authorized without any, too. */
+/** Whether TLS verified a client certificate. `authorized` alone is also true for a resumed session without one. */
 function showsCertificate(request: IncomingMessage): boolean {
   const socket = request.socket as TLSSocket;
   return socket.authorized && socket.getPeerX509Certificate() !== undefined;
 }
 
-/** Browsers cannot set headers on a WebSocket: they offer the sub-protocol `bearer.<JWT>` beside `quorum-rpc`. */
+/** Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`. */
 function bearerOfProtocol(request: IncomingMessage): string | undefined {
   if (!isWebSocketHandshake(request)) return undefined;
   const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
   return offered.find((name) => name.startsWith('bearer.'))?.slice('bearer.'.length);
 }
 
-/** Of a WebSocket alone: its client may be able to say nothing but the address. */
+/** Tickets count only in WebSocket handshakes, whose clients may be able to set nothing but the URL. */
 function ticketOf(request: IncomingMessage): string | undefined {
   return isWebSocketHandshake(request) ? (query(request).get('ticket') ?? undefined) : undefined;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { addressKey, Bans } from './bans.ts';
 
-describe('an address', () => {
+describe('address bans', () => {
   let now = 0;
   const bans = () =>
     new Bans(
@@ -12,7 +12,7 @@ describe('an address', () => {
     for (let index = 0; index < times; index += 1) of.refused(address);
   };
 
-  test('is banned after many refusals in a row, and for a while', () => {
+  test('bans an address temporarily after repeated refusals', () => {
     now = 0;
     const list = bans();
     refuse(list, '192.0.2.1', 2);
@@ -25,7 +25,7 @@ describe('an address', () => {
     expect(list.isBanned('192.0.2.1')).toBe(false);
   });
 
-  test('is banned for longer each time it goes on, up to a bound, and anew after a long rest', () => {
+  test('doubles repeated bans up to a maximum, and resets after a long pause', () => {
     now = 0;
     const list = bans();
     const lengths = [0, 0, 0, 30_000].map((rest) => {
@@ -38,7 +38,7 @@ describe('an address', () => {
     expect(lengths).toEqual([5_000, 10_000, 15_000, 5_000]);
   });
 
-  test('is not banned for refusals that lie far apart, nor where somebody good is', () => {
+  test('does not ban for infrequent refusals, or after a recent successful login', () => {
     now = 0;
     const list = bans();
     for (let index = 0; index < 20; index += 1) {
@@ -54,7 +54,7 @@ describe('an address', () => {
     expect(list.isBanned('192.0.2.1')).toBe(true);
   });
 
-  test('is free again when somebody good comes over a connection that it still has', () => {
+  test('lifts a ban when a client authenticates over an existing connection', () => {
     now = 0;
     const list = bans();
     refuse(list, '192.0.2.1', 3);
@@ -63,14 +63,14 @@ describe('an address', () => {
     expect(list.isBanned('192.0.2.1')).toBe(false);
   });
 
-  test('has a connection let through every two seconds while it is banned, all of them together two a second', () => {
+  test('admits one connection per two seconds per banned address, and two per second in total', () => {
     now = 0;
     const list = new Bans({}, () => now);
     const addresses = Array.from({ length: 8 }, (_, index) => `192.0.2.${index}`);
     for (const address of addresses) refuse(list, address, 20);
     const through = new Map<string, number>();
     for (; now < 10_000; now += 10) {
-      // one of them floods, the others are asked for once a second
+      // The first address floods; the others connect once per second.
       for (const address of now % 1_000 === 0 ? addresses : addresses.slice(0, 1)) {
         if (!list.drops(address)) through.set(address, (through.get(address) ?? 0) + 1);
       }
@@ -82,7 +82,7 @@ describe('an address', () => {
     expect(list.drops('192.0.2.100')).toBe(false);
   });
 
-  test('is spared over a weekend', () => {
+  test('spares an address for days after a successful login', () => {
     now = 0;
     const list = new Bans({}, () => now);
     list.good('192.0.2.1');
@@ -92,7 +92,7 @@ describe('an address', () => {
     expect(['192.0.2.1', '192.0.2.2'].map((address) => list.isBanned(address))).toEqual([false, true]);
   });
 
-  test('is forgotten when there are too many', () => {
+  test('forgets the oldest address when the table is full', () => {
     now = 0;
     const list = bans();
     refuse(list, '192.0.2.1', 3);
@@ -110,4 +110,4 @@ test.each([
   ['fd00:10:244:1::7', 'fd00:10:244:1::7'],
   ['::1', '0:0:0:0'],
   ['fe80::1%eth0', 'fe80:0:0:0'],
-])('%s is counted as %s', (address, key) => expect(addressKey(address)).toBe(key));
+])('counts %s under the key %s', (address, key) => expect(addressKey(address)).toBe(key));

@@ -1,21 +1,21 @@
 /**
- * Addresses that send one refused request after the other. A refusal costs a TLS handshake or a request read and answered; a
- * connection that is dropped before TLS costs next to nothing, so a flood takes little from those who are let in.
+ * Bans addresses that send one refused request after another. A refusal costs a TLS handshake or a parsed request, but
+ * a connection dropped before TLS costs almost nothing, so a flood barely affects authenticated clients.
  */
 import { BlockList, type SocketAddress } from 'node:net';
 import { plainAddress } from '../../base/client-address.ts';
 import { RateLimiter } from '../../base/limits.ts';
 
 export interface BanOptions {
-  /** Refusals for coming too often, within a window, after which an address is banned. */
+  /** Number of rate-limit refusals within `windowMs` that bans an address. */
   refusals: number;
   windowMs: number;
-  /** How long its connections are dropped; each ban after another is twice as long, up to `maxBanMs`. */
+  /** Duration of the first ban. Each consecutive ban is twice as long, up to `maxBanMs`. */
   banMs: number;
   maxBanMs: number;
   /**
-   * An address that somebody with a good token or certificate used so lately is not banned: many may share it, and come back
-   * after a night or a holiday.
+   * An address with a successful login within this time is never banned. Many users may share it, and return after a
+   * night or a holiday.
    */
   spareMs: number;
   maxAddresses: number;
@@ -31,8 +31,9 @@ const defaults: BanOptions = {
 };
 
 /**
- * Connections a second from banned addresses that are let through, for somebody good may have come: before TLS nobody can tell. Each costs a
- * handshake and one request. While a flood lasts it takes nearly all of them; who comes after it need not wait for the end of the ban.
+ * Connections per second admitted from banned addresses, because a valid client cannot be recognized before TLS. Each
+ * costs a handshake and one request. A running flood takes nearly all of them, but a client that arrives after the
+ * flood need not wait for the ban to expire.
  */
 const LOOKS = { ofOneAddress: 0.5, ofAll: 2 };
 
@@ -47,12 +48,12 @@ interface Seen {
 export class Bans {
   readonly #options: BanOptions;
   readonly #now: () => number;
-  /** In order of first mention; the oldest is forgotten. */
+  /** In insertion order. The oldest entry is evicted first. */
   readonly #seen = new Map<string, Seen>();
   readonly #looks: RateLimiter;
   readonly #allLooks: RateLimiter;
 
-  /** @param now milliseconds, monotonic */
+  /** @param now monotonic clock in milliseconds */
   constructor(options: Partial<BanOptions> = {}, now: () => number = () => performance.now()) {
     this.#options = { ...defaults, ...options };
     this.#now = now;
@@ -60,14 +61,14 @@ export class Bans {
     this.#allLooks = new RateLimiter({ perSecond: LOOKS.ofAll, burst: 1, now });
   }
 
-  /** Somebody at this address was let in: over a connection that is older than a ban, he ends it. */
+  /** Records a successful authentication from this address, and lifts any ban. */
   good(address: string): void {
     const seen = this.#of(address);
     seen.goodAt = this.#now();
     if (seen.bannedUntil > seen.goodAt) seen.bannedUntil = seen.goodAt;
   }
 
-  /** A request from this address was refused because there were too many before. */
+  /** Records a request from this address that was refused by a rate limit. */
   refused(address: string): void {
     const { refusals, windowMs, spareMs } = this.#options;
     const now = this.#now();
@@ -82,7 +83,7 @@ export class Bans {
 
   #ban(seen: Seen, now: number): void {
     const { banMs, maxBanMs } = this.#options;
-    if (seen.bannedUntil > now) return; // on connections that it still has
+    if (seen.bannedUntil > now) return; // Refusals on existing connections do not extend a ban.
     if (now - seen.bannedUntil > maxBanMs) seen.bans = 0;
     seen.bannedUntil = now + Math.min(banMs * 2 ** seen.bans, maxBanMs);
     seen.bans += 1;
@@ -93,7 +94,7 @@ export class Bans {
     return seen !== undefined && seen.bannedUntil > this.#now();
   }
 
-  /** Whether a new connection is dropped. */
+  /** Whether to drop a new connection from this address. */
   drops(address: string): boolean {
     if (!this.isBanned(address)) return false;
     const key = addressKey(address);
@@ -103,7 +104,7 @@ export class Bans {
     return true;
   }
 
-  /** Addresses that are banned now. */
+  /** Returns the number of currently banned addresses. */
   count(): number {
     const now = this.#now();
     let count = 0;
@@ -126,7 +127,7 @@ export class Bans {
   }
 }
 
-/** For a server: closes a connection as soon as it is accepted, before anything is made for it. */
+/** A server `blockList` that closes connections from banned addresses right after accept, before any setup. */
 export class BannedAddresses extends BlockList {
   readonly #bans: Bans;
   readonly #onDrop: () => void;
@@ -145,8 +146,8 @@ export class BannedAddresses extends BlockList {
 }
 
 /**
- * One sender: an IPv4 address, or the /64 of an IPv6 address, since one host can use all of it.
- * Unique local addresses count one by one: all pods of a Kubernetes node share such a /64.
+ * Returns the rate-limit key of an address: an IPv4 address, or an IPv6 /64, since one host can use all of it. Unique
+ * local addresses count individually, because all pods of a Kubernetes node share such a /64.
  */
 export function addressKey(address: string): string {
   const plain = plainAddress(address);

@@ -1,7 +1,7 @@
-/** The order in which the calls of a batch run. Pure. */
+/** Decides the order in which the calls of a batch run. */
 import type { ParsedBody, RpcCall } from '../../base/jsonrpc.ts';
 
-/** A call of a batch that was admitted. */
+/** A batch call that passed authorization. */
 export interface Admitted {
   index: number;
   call: RpcCall;
@@ -16,8 +16,9 @@ export function hasSend({ calls }: ParsedBody): boolean {
 }
 
 /**
- * geth runs a batch in array order, so a call sees the transactions before it. Neighbours that are answered in the same place run together.
- * Sends go to the node apart from reads, because a response that is too large is lost as a whole. A batch that sends nothing is one step.
+ * Splits a batch into sequential steps. geth runs a batch in array order, so a call sees the transactions before it.
+ * Adjacent calls that are handled in the same place run together. Sends go to the node apart from reads, because an
+ * oversized response is lost as a whole. A batch without sends is one step.
  */
 export function stepsOf(calls: Admitted[]): Admitted[][] {
   if (!calls.some(({ call }) => SENDS.has(call.method))) return [calls];

@@ -19,7 +19,7 @@ test.each([
   ['a.length', { a: 'text' }, undefined],
   ['constructor.name', {}, undefined],
   ['.', {}, undefined],
-])('claim %s of %j is %s', (path, claims, expected) => {
+])('resolves the path %s in %j to %s', (path, claims, expected) => {
   expect(claimAt(claims, path)).toBe(expected);
 });
 
@@ -42,7 +42,7 @@ test.each<[object, TokenRules, string[]]>([
   ],
   [{ groups: ['payer'] }, { grants: [{ roles: ['payer'], subjects: ['payer'], scopes: ['rpc://eth'] }] }, []],
   [{ roles: ['payer'] }, { rolePrefix: 'a:', grants: [{ roles: ['payer'], scopes: ['rpc://eth'] }] }, ['rpc://eth']],
-])('%j under %j has the scopes %j', (claims, rules, expected) => {
+])('maps the claims %j under the rules %j to the scopes %j', (claims, rules, expected) => {
   expect(user(claims, rules).scopes.granted).toEqual(expected);
 });
 
@@ -52,7 +52,7 @@ test.each<[object, TokenRules, string[]]>([
   [{ roles: 'payer' }, { claims: { roles: ['roles'] } }, ['payer']],
   [{ roles: ['payer'] }, { claims: { roles: [] } }, []],
   [{ roles: ['payer'], groups: ['staff'] }, { claims: { roles: ['groups'] }, rolePrefix: 'okta:' }, ['okta:staff']],
-])('%j under %j has the roles %j', (claims, rules, expected) => {
+])('maps the claims %j under the rules %j to the roles %j', (claims, rules, expected) => {
   expect(user(claims, rules).roles).toEqual(expected);
 });
 
@@ -65,11 +65,11 @@ test.each<[object, TokenRules, string]>([
   [{ oid: ['alice'] }, { claims: { subject: 'oid' } }, 'not a string'],
   [{ email: 'a@b.example', email_verified: false }, { claims: { subject: 'email' } }, 'not verified'],
   [{ email: 'a@b.example', email_verified: 'false' }, { claims: { subject: 'email' } }, 'not verified'],
-])('%j under %j is refused: %s', (claims, rules, why) => {
+])('refuses the claims %j under the rules %j: %s', (claims, rules, why) => {
   expect(() => user(claims, rules)).toThrow(why);
 });
 
-test('omitted groups are noted only where groups matter', () => {
+test("flags omitted groups only if the issuer's rules use groups", () => {
   const byGroup = { grants: [{ groups: ['staff'], scopes: ['rpc://eth'] }] };
   const overage = { _claim_names: { groups: 'src1' } };
   expect(user(overage, byGroup)).toMatchObject({ groupsOmitted: true, scopes: { granted: [] } });

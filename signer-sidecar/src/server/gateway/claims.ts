@@ -8,8 +8,8 @@ type Claims = Readonly<Record<string, unknown>>;
 type Rules = TokenRules & { audience: string };
 
 /**
- * The value of a claim. A dot either is part of a name (`kubernetes.io`) or leads into an object (`realm_access.roles`): the token
- * decides which, and the longest name that leads to a value wins.
+ * Returns the claim at `path`. A dot is either part of a name (`kubernetes.io`) or descends into an object
+ * (`realm_access.roles`). The longest name that leads to a value wins.
  */
 export function claimAt(claims: unknown, path: string): unknown {
   if (typeof claims !== 'object' || claims === null || Array.isArray(claims)) return undefined;
@@ -75,7 +75,7 @@ function checkedSubject(claims: Claims, rules: TokenRules): string {
     const problem = claimAt(claims, name) === undefined ? 'missing' : 'empty or not a string';
     throw badToken(`its claim "${name}" is ${problem}`, 'Use a token that identifies its user.');
   }
-  // Users can often enter any address. Some issuers write the flag as a string.
+  // Users can often enter any email address. Some issuers write the flag as a string.
   if (name === 'email' && String(claims.email_verified ?? true) !== 'true') {
     throw badToken('its email address is not verified', 'Verify the address at the issuer and get a new token.');
   }

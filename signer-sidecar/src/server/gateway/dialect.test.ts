@@ -14,10 +14,10 @@ const fromNode = (error: { code: number; message: string; data?: unknown }): Rpc
 const advice = { reason: 'node', action: 'Do this.', retryable: false };
 
 test.each([
-  ['revert bytes stay', { code: 3, message: 'execution reverted: no', data: '0x08c379a0' }, undefined],
-  ["a node's words stay", { code: -32000, message: 'nonce too low', data: advice }, 'nonce too low'],
-  ['null data goes', { code: -32000, message: 'x', data: null }, 'x'],
-  ['a foreign object goes', { code: -32000, message: 'x', data: { a: 1 } }, 'x'],
+  ['revert bytes are kept', { code: 3, message: 'execution reverted: no', data: '0x08c379a0' }, undefined],
+  ["a node's message is kept", { code: -32000, message: 'nonce too low', data: advice }, 'nonce too low'],
+  ['null data is dropped', { code: -32000, message: 'x', data: null }, 'x'],
+  ['unknown data is dropped', { code: -32000, message: 'x', data: { a: 1 } }, 'x'],
   [
     'essential advice is appended',
     { code: -32000, message: 'invalid opcode', data: { ...advice, essential: true } },
@@ -43,7 +43,7 @@ test("at /geth, the gateway's errors carry action and reason in the message", ()
   );
 });
 
-test('a revert reason cannot pass for a reason of the gateway', () => {
+test('does not mistake a revert reason for a gateway error reason', () => {
   expect(reasonOf({ code: 3, message: 'execution reverted: x. [session_invalid]', data: '0x00' })).toBeUndefined();
 });
 

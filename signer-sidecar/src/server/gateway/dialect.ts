@@ -8,34 +8,37 @@ export type Dialect = 'gateway' | 'geth';
 
 type ErrorMember = Extract<RpcResponse, { error: unknown }>['error'];
 
-/** Reasons of errors whose message is geth's own. Clients compare such messages, some of them for equality. */
+/** Reasons whose error message is geth's own. Clients compare these messages, sometimes for equality. */
 const WORDED_BY_NODE = new Set(['node', 'rejected', 'filter_not_found', 'trace_timeout']);
 
-/** @param method of the call, if it had one */
+/** @param method the call's method, if it had one */
 export function inDialect(dialect: Dialect | undefined, response: RpcResponse, method?: string): RpcResponse {
   if (dialect !== 'geth') return response;
   if ('error' in response) return { ...response, error: gethError(response.error) };
   return method === 'eth_signTransaction' ? { ...response, result: signed(response.result as string) } : response;
 }
 
-/** Whether a node's response is an error. A result, which may be long, is not read. */
+/** Whether a node's response is an error. Avoids parsing the result, which may be large. */
 export function isErrorText(text: string): boolean {
   return /"(result|error)"\s*:/.exec(text)?.[1] === 'error';
 }
 
-/** The HTTP status of a refused request. geth answers 200 to whatever it could read, and some clients discard the body of a 400. */
+/**
+ * Returns the HTTP status of a refused request. geth returns 200 for any readable request, and some clients discard the
+ * body of a 400.
+ */
 export function refusalStatus(dialect: Dialect | undefined, { httpStatus, data }: RpcError): number {
   return dialect === 'geth' && httpStatus === 400 && data.reason !== 'http' ? 200 : httpStatus;
 }
 
-/** geth puts nothing into `data` but a contract's revert bytes, and web3.py takes whatever is there for them. */
+/** geth uses `data` only for a contract's revert bytes, and web3.py interprets any `data` that way. */
 function gethError({ code, message, data }: ErrorMember): ErrorMember {
   if (typeof data === 'string') return { code, message, data };
   const advice = data as Partial<ErrorData> | null | undefined;
   const { reason, action } = advice ?? {};
   if (typeof reason !== 'string' || typeof action !== 'string') return { code, message };
   if (WORDED_BY_NODE.has(reason) && advice?.essential !== true) return { code, message };
-  // ethers and others recognize a missing method by geth's words. A gateway of 0.1.0 behind this one says "door".
+  // ethers and others recognize a missing method by geth's wording. An upstream 0.1.0 gateway writes "door".
   const text = message.replace(
     /^(the method \S+) is not available at this (?:gateway|door)/,
     '$1 does not exist/is not available',
@@ -43,7 +46,7 @@ function gethError({ code, message, data }: ErrorMember): ErrorMember {
   return { code, message: messageWithAdvice(text, { reason, action }) };
 }
 
-/** geth's SignTransactionResult. Members and their order follow core/types/transaction_marshalling.go. */
+/** Builds geth's SignTransactionResult. Fields and their order follow core/types/transaction_marshalling.go. */
 function signed(raw: string): { raw: string; tx: Record<string, unknown> } {
   const tx = Transaction.from(raw);
   const signature = tx.signature!;

@@ -1,4 +1,7 @@
-/** From parsed calls to answers: which are refused, answered here, or passed to geth. HTTP and WebSocket share it. */
+/**
+ * Dispatches parsed JSON-RPC calls from HTTP and WebSocket: refuses them, handles them locally or forwards them to
+ * geth.
+ */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
@@ -44,9 +47,9 @@ import { type Admitted, stepsOf } from './batch-steps.ts';
 import { type Dialect, inDialect, isErrorText } from './dialect.ts';
 import { ExplainedCalls } from './explained.ts';
 
-/** Who calls, and how. */
+/** The caller of a JSON-RPC request, with its connection's state. */
 export interface RpcCaller extends Omit<Caller, 'rules'> {
-  /** Absent: the gateway's own shapes. */
+  /** Response format. Defaults to the gateway's own. */
   dialect?: Dialect | undefined;
   /** The caller's WebSocket subscriptions. `toParty` is given for a subscription that needs a node with the private state. */
   subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
@@ -54,24 +57,24 @@ export interface RpcCaller extends Omit<Caller, 'rules'> {
   filters?: SocketFilters | undefined;
 }
 
-/** JSON text. A large one is in parts. */
+/** JSON text. A large body is split into parts. */
 export type Body = string | Buffer[];
 
 export interface Answer {
-  /** HTTP status; a batch is always 200. */
+  /** HTTP status. Always 200 for a batch. */
   status: number;
   body: Body;
   error?: RpcError;
   headers?: Record<string, string> | undefined;
 }
 
-/** An answer before it is serialized. A string is JSON text already. */
+/** A response before serialization. A string body is already JSON text. */
 type Reply = Omit<Answer, 'body'> & { body: string | object };
 
-/** Answers above this size are serialized in parts. */
+/** Responses above this size are serialized in parts. */
 const PARTS_BYTES = 1024 * 1024;
 
-/** Answered from Tessera, which the budget does not see. So a batch's payloads are fetched and charged one by one. */
+/** Served from Tessera, outside the response budget, so a batch's payloads are fetched and charged one by one. */
 const PAYLOAD_METHOD = 'eth_getQuorumPayload';
 
 /** Charges a result that was not charged while it was read. @throws RpcError */
@@ -88,7 +91,7 @@ export class Dispatcher {
   readonly #tracing: Tracing | undefined;
   readonly #explained: ExplainedCalls;
   readonly #estimates: PrivateEstimates;
-  /** By WebSocket: its messages are in order like the calls of a batch. */
+  /** Send order per WebSocket, whose messages are ordered like the calls of a batch. */
   readonly #turns = new WeakMap<object, Turns>();
   readonly #signer: Signer | undefined;
   readonly #disabled: DisabledUsers | undefined;
@@ -119,12 +122,15 @@ export class Dispatcher {
     this.#log = parts.log;
   }
 
-  /** For a new WebSocket, which must close them. A gateway of an earlier version forwards many users' filters, so the node keeps those. */
+  /**
+   * Creates the filters of a new WebSocket, which must close them. Returns undefined for another gateway: earlier
+   * versions forward many users' filters, which then stay at the node.
+   */
   filtersFor({ identity }: RpcCaller): SocketFilters | undefined {
     return identity.isNode ? undefined : new SocketFilters(this.#filters, identity);
   }
 
-  /** Never rejects. */
+  /** Handles a single call or a batch. Never rejects. */
   async answer(parsed: ParsedBody, caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
     const { body, ...answer } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
@@ -150,13 +156,13 @@ export class Dispatcher {
       return { status: 200, body: inDialect(dialect, response, call.method) };
     } catch (thrown) {
       const { response, error } = this.#failed(call, thrown);
-      // geth answers every call with 200, and web3.py and others discard the body of any other status.
+      // geth returns 200 for every call, and web3.py and others discard the body of any other status.
       if (dialect === 'geth') return { status: 200, body: inDialect(dialect, response) };
       return { status: error.httpStatus, body: response, error };
     }
   }
 
-  /** In each step, the calls that geth answers go to it in one request, and the others are answered here concurrently. */
+  /** In each step, forwarded calls go to geth in one request, and local calls run concurrently. */
   async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: AnswerBudget): Promise<Reply> {
     const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
     const admitted: Admitted[] = [];
@@ -192,7 +198,7 @@ export class Dispatcher {
     return turns;
   }
 
-  /** Another door is answered by this pod's node alone: two doors must not ask each other in circles. */
+  /** Another gateway is served only by this pod's node, which prevents forwarding loops. */
   #passer({ identity }: RpcCaller): CallPasser {
     return identity.isNode ? this.#nodes.ownOnly() : this.#explained;
   }
@@ -215,14 +221,17 @@ export class Dispatcher {
     }
   }
 
-  /** Another gateway has checked what it forwards. @throws RpcError for a public transaction to a private contract */
+  /**
+   * Skips calls that another gateway has already checked. @throws RpcError for a public transaction to a private
+   * contract
+   */
   async #checkRaw({ method, params }: RpcCall, { identity }: RpcCaller): Promise<void> {
     if (method !== 'eth_sendRawTransaction' || identity.isNode || this.#state.tesseras().length === 0) return;
     const call = publicCallOf(params);
     if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
   }
 
-  /** @throws RpcError when the call may not go on */
+  /** Authorizes a call and decides where it is handled. @throws RpcError if it is refused */
   #admit(call: RpcCall, { identity, subscriptions }: RpcCaller): 'passed' | 'here' {
     const kind = methodKind(call.method);
     if (kind.kind === 'refused') throw kind.error;
@@ -297,7 +306,7 @@ export class Dispatcher {
     if (error.data.reason === 'internal') this.#log.error({ err: error.cause }, 'unexpected error');
     if ('method' in call) this.#metrics.call(call.method, resultOf(error));
     if (error instanceof UpstreamRpcError) {
-      // what a node says stays as it is, a contract's own bytes above all; where it adds nothing there is room to say what to do
+      // Keep the node's error unchanged, especially revert bytes. Add advice only if the node sent no `data`.
       return { response: { jsonrpc: '2.0', id: call.id, error: { data: error.data, ...error.upstream } }, error };
     }
     return { response: failure(call.id, error), error };

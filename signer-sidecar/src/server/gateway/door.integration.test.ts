@@ -32,7 +32,7 @@ import { type RunningDoor, startDoor } from '../../programs/door.ts';
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(4711);
 
-/** Records what reaches the node; answers as geth would, as far as these tests need. */
+/** Stand-in for geth that records its calls. */
 class RecordingNode {
   readonly calls: { method: string; params: unknown }[] = [];
   readonly server: Server = createHttp(async (request, response) => {
@@ -95,13 +95,13 @@ async function open(changes: Partial<DoorConfigInput> = {}, signing = true): Pro
     ...(signing ? { signer } : {}),
     ...changes,
   });
-  // the door's own looks at the node are not what is looked for here
+  // Disable the gateway's own polling, which would show up in the recorded calls.
   return startDoor(config, log, { hsm, store, tlsPollMs: 100, lookMs: 3_600_000, ledger: false });
 }
 
-/** Without the audit log's own checkpoints, which come by the clock. */
+/** Counts signatures, excluding those of timer-driven audit checkpoints. */
 const signedForUsers = async () => {
-  // asked first, since it waits for a checkpoint that is being signed and stored
+  // Query first: it waits for a checkpoint that is being signed and stored.
   const checkpoints = await store.query('SELECT number FROM audit_checkpoints');
   return hsm.signed - checkpoints.length;
 };
@@ -136,8 +136,8 @@ beforeEach(() => {
 
 const send = (body: unknown, options: Parameters<typeof post>[3] = {}) => post(door.ports.door, pki, body, options);
 
-describe('who may come in', () => {
-  test('without a token: 401, -32001, and how to get in', async () => {
+describe('authentication and authorization', () => {
+  test('returns 401 with advice for a request without a token', async () => {
     const reply = await send(rpc('eth_blockNumber'));
     expect(reply.status).toBe(401);
     expect(reply.headers['www-authenticate']).toBe('Bearer');
@@ -147,22 +147,22 @@ describe('who may come in', () => {
 
   test.each([
     [
-      'alg none',
+      'a token with alg none',
       () => new UnsecuredJWT({ iss: ISSUER, aud: AUDIENCE, sub: 'x', exp: 9e9, scope: 'rpc://eth_*' }).encode(),
     ],
-    ['another organization', () => token('x', 'rpc://eth_*', { aud: 'quorum-operator:demo:bravo' })],
-    ['another issuer', () => token('x', 'rpc://eth_*', { iss: 'https://login.bravo.example' })],
-    ['expired', () => token('x', 'rpc://eth_*', { exp: 1 })],
-    ['not yet valid', () => token('x', 'rpc://eth_*', { nbf: 9e9 })],
-    ['garbage', () => 'a.b.c'],
-  ])('%s: 401, and nothing reaches the node', async (_, make) => {
+    ['a token for another organization', () => token('x', 'rpc://eth_*', { aud: 'quorum-operator:demo:bravo' })],
+    ['a token of another issuer', () => token('x', 'rpc://eth_*', { iss: 'https://login.bravo.example' })],
+    ['an expired token', () => token('x', 'rpc://eth_*', { exp: 1 })],
+    ['a token that is not yet valid', () => token('x', 'rpc://eth_*', { nbf: 9e9 })],
+    ['a malformed token', () => 'a.b.c'],
+  ])('returns 401 for %s without calling the node', async (_, make) => {
     const reply = await send(rpc('eth_blockNumber'), { token: await make() });
     expect(reply.status).toBe(401);
     expect(reply.body.error.code).toBe(-32001);
     expect(node.calls).toEqual([]);
   });
 
-  test('a token without the scope: 403 that names it', async () => {
+  test('returns 403 and names the missing scope', async () => {
     const reply = await send(rpc('eth_blockNumber', [], 9), { token: await token('bob', 'rpc://eth_call') });
     expect(reply.status).toBe(403);
     expect(reply.body).toMatchObject({
@@ -187,7 +187,7 @@ describe('who may come in', () => {
     'eth_sendTransactionAsync',
     'eth_sendRawPrivateTransaction',
     'nonsense_method',
-  ])('%s does not reach the node, whatever the token says', async (method) => {
+  ])("never forwards %s, whatever the token's scopes", async (method) => {
     const reply = await send(rpc(method), { token: good });
     expect(reply.body.error.data.action).toBeTypeOf('string');
     expect(node.calls).toEqual([]);
@@ -197,14 +197,14 @@ describe('who may come in', () => {
     ['node', { eth_blockNumber: 200, eth_sendTransaction: 403 }],
     ['monitoring', { eth_blockNumber: 200, eth_sendRawTransaction: 403 }],
     ['tessera', { eth_blockNumber: 403, eth_accounts: 403 }],
-  ])('a certificate of the role %s: %j', async (role, expected) => {
+  ])('gives a certificate with the role %s the statuses %j', async (role, expected) => {
     const client = await pki.issue(pki.organization, nodeUri(role));
     for (const [method, status] of Object.entries(expected)) {
       expect((await send(rpc(method), { client })).status).toBe(status);
     }
   });
 
-  test('certificates that are not accepted', async () => {
+  test('refuses certificates with a wrong role, organization or CA', async () => {
     const stranger = await TestPki.create();
     for (const [authority, uri, why] of [
       [pki.organization, OPERATOR_URI, 'role operator'],
@@ -221,8 +221,8 @@ describe('who may come in', () => {
   });
 });
 
-describe('what passes', () => {
-  test('the answer of the node as it is; to its errors what to do is added, in batches, too', async () => {
+describe('forwarding', () => {
+  test("returns the node's results unchanged and adds advice to its errors, also in batches", async () => {
     expect((await send(rpc('eth_blockNumber', [], 'x'), { token: good })).body).toEqual({
       jsonrpc: '2.0',
       id: 'x',
@@ -239,7 +239,7 @@ describe('what passes', () => {
     ]);
   });
 
-  test('a duplicate key is refused: it cannot smuggle another method in', async () => {
+  test('refuses a duplicate JSON key, which could smuggle in another method', async () => {
     const body = '{"jsonrpc":"2.0","id":1,"method":"admin_addPeer","method":"eth_blockNumber","params":[]}';
     const reply = await send(body, { token: good });
     expect(reply.body.error).toMatchObject({ code: -32700, message: expect.stringContaining('duplicate key') });
@@ -269,7 +269,7 @@ describe('what passes', () => {
     ],
     [rpc('eth_sendRawPrivateTransaction', ['0xf801', { privateFor: [] }]), 'private_refused'],
     [rpc('door_storePayload', ['c2VjcmV0']), 'method_not_exposed'],
-  ])('a private call never reaches the node: %j', async (call, reason) => {
+  ])('does not forward the private call %j', async (call, reason) => {
     const signed = await signedForUsers();
     const all = await token('alice', 'rpc://*_*');
     const { error } = (await send(call, { token: all })).body;
@@ -279,7 +279,7 @@ describe('what passes', () => {
     expect(await signedForUsers()).toBe(signed);
   });
 
-  test('a raw transaction that GoQuorum takes for private is refused, others pass', async () => {
+  test('refuses a raw transaction that GoQuorum treats as private, and forwards others', async () => {
     const wallet = new Wallet(`0x${'77'.repeat(32)}`);
     const fields = {
       to: hsm.account.address,
@@ -303,7 +303,7 @@ describe('what passes', () => {
     }
   });
 
-  test('accounts are those of the signer; a door without signer has none and says so', async () => {
+  test("lists the signer's accounts, and none on a gateway without a signer", async () => {
     expect((await send(rpc('eth_accounts'), { token: good })).body.result).toEqual([hsm.account.address]);
     const plain = await open({}, false);
     const ask = async (method: string) => (await post(plain.ports.door, pki, rpc(method), { token: good })).body;
@@ -315,12 +315,12 @@ describe('what passes', () => {
 
 describe('limits', () => {
   test.each([
-    ['a long body', rpc('eth_call', ['x'.repeat(20_000)]), 413, -32600],
-    ['a long batch', Array.from({ length: 11 }, () => rpc('eth_chainId')), 413, -32600],
-    ['malformed', '{', 400, -32700],
-    ['not UTF-8', Buffer.from([0x22, 0xff, 0x22]), 400, -32700],
-    ['invalid', {}, 400, -32600],
-  ] as const)('%s', async (_, body, status, code) => {
+    ['an oversized body', rpc('eth_call', ['x'.repeat(20_000)]), 413, -32600],
+    ['an oversized batch', Array.from({ length: 11 }, () => rpc('eth_chainId')), 413, -32600],
+    ['malformed JSON', '{', 400, -32700],
+    ['invalid UTF-8', Buffer.from([0x22, 0xff, 0x22]), 400, -32700],
+    ['an invalid JSON-RPC request', {}, 400, -32600],
+  ] as const)('refuses %s', async (_, body, status, code) => {
     const reply = await send(body, { token: good });
     expect(reply.status).toBe(status);
     expect(reply.body.error.code).toBe(code);
@@ -333,11 +333,11 @@ describe('limits', () => {
     [{ headers: { 'content-type': 'text/plain' } }, 415],
     [{ headers: { 'content-encoding': 'gzip' } }, 415],
     [{ headers: { 'idempotency-key': 'two words' } }, 400],
-  ])('%j: %i', async (options, status) => {
+  ])('answers a request with %j with status %i', async (options, status) => {
     expect((await send(rpc('eth_chainId'), { token: good, ...options })).status).toBe(status);
   });
 
-  test('a body in chunks is cut off at the limit', async () => {
+  test('cuts off a chunked body at the size limit', async () => {
     const reply = await send('x'.repeat(3_000_000), { token: good, headers: { 'transfer-encoding': 'chunked' } }).catch(
       (error: Error) => ({ status: error.message, body: undefined }),
     );
@@ -345,7 +345,7 @@ describe('limits', () => {
     expect((await send(rpc('eth_chainId'), { token: good })).status).toBe(200);
   });
 
-  test('a client that hangs up in the middle of its body leaves nothing behind', async () => {
+  test('frees the request slot when a client disconnects in the middle of its body', async () => {
     const inFlight = async () => {
       const text = await door.metrics.registry.getSingleMetricAsString('quorum_door_in_flight');
       return Number(text.split('\n').at(-1)!.split(' ').at(-1));
@@ -358,7 +358,7 @@ describe('limits', () => {
     await until(async () => (await inFlight()) === 0);
   });
 
-  test('who sends no bodies keeps others out of nothing', async () => {
+  test('serves other users while one user withholds request bodies', async () => {
     const small = await open({ limits: { concurrency: 8 } }, false);
     const metric = async () => {
       const text = await small.metrics.registry.getSingleMetricAsString('quorum_door_in_flight');
@@ -381,7 +381,7 @@ describe('limits', () => {
     await small.stop();
   });
 
-  test('who does not read large answers is refused before they fill the memory, and others get theirs', async () => {
+  test('refuses a user who leaves large responses unread, and still serves others', async () => {
     const answer = vi.spyOn(node, 'answer').mockReturnValue({ result: 'x'.repeat(30 * 1024 * 1024) });
     const mallory = await token('mallory', 'rpc://eth_*');
     const body = JSON.stringify(rpc('eth_getLogs', [{}]));
@@ -393,7 +393,7 @@ describe('limits', () => {
       socket.on('error', () => undefined);
       socket.write(head + body);
       unread.push(socket);
-      // what comes first is read, and nothing more
+      // Read only the start of the response.
       await once(socket, 'readable');
     }
     expect(unread.map((socket) => String(socket.read()).split(' ')[1])).toEqual(['200', '503', '503', '503']);
@@ -402,7 +402,7 @@ describe('limits', () => {
     answer.mockRestore();
   });
 
-  test('who opens all the WebSockets that he can leaves some to others, and gives them back', async () => {
+  test("caps one user's WebSockets, admits other users and frees the slots on close", async () => {
     const connect = async (bearer: string) => {
       const ca = pki.organization.certificatePem;
       const headers = { authorization: `Bearer ${bearer}` };
@@ -432,7 +432,7 @@ describe('limits', () => {
     });
   });
 
-  test('a subject has its rate, another one his own; strangers are limited by address without harming users', async () => {
+  test('rate-limits each user separately, and unauthenticated clients by address', async () => {
     const limited = await open({ limits: { requestsPerSecond: 1, burst: 3, maxBatch: 10 } }, false);
     const ask = (bearer: string | undefined, count = 1) =>
       post(
@@ -446,7 +446,7 @@ describe('limits', () => {
     const [alice, bob] = await Promise.all([token('alice', 'rpc://eth_*'), token('bob', 'rpc://eth_*')]);
     expect((await ask(alice, 3)).status).toBe(200);
     let refused = await ask(alice, 3);
-    while (refused.status !== 429) refused = await ask(alice, 3); // a busy machine took the seconds in which they come back
+    while (refused.status !== 429) refused = await ask(alice, 3); // On a busy host, the allowance may refill between requests.
     expect(refused.body.error.code).toBe(-32005);
     expect(Number(refused.headers['retry-after'])).toBeGreaterThan(0);
     const agent = new Agent({ keepAlive: true, maxSockets: 4 });
@@ -454,12 +454,12 @@ describe('limits', () => {
     const statuses = (await Promise.all(flood)).map(({ status }) => status);
     agent.destroy();
     expect(new Set(statuses)).toEqual(new Set([401, 429]));
-    // a token that was never seen before comes from the same address: its turn comes as the bucket fills
+    // A new token from the flooded address gets in as the allowance refills.
     await until(async () => (await ask(bob)).status === 200);
     await limited.stop();
   });
 
-  test('origins: exact ones only', async () => {
+  test('allows only exactly matching CORS origins', async () => {
     const ask = (origin: string, method = 'POST') =>
       send(rpc('eth_chainId'), { token: good, method, headers: { origin } });
     const allowed = await ask('https://app.example');
@@ -472,7 +472,7 @@ describe('limits', () => {
     }
   });
 
-  test('a node that is away: a clear error that can be retried, and readiness says so', async () => {
+  test('returns a retryable error and fails readiness while the node is down', async () => {
     const away = await open({ upstream: { http: 'http://127.0.0.1:9' } }, false);
     const reply = await post(away.ports.door, pki, rpc('eth_blockNumber'), { token: good });
     expect(reply.status).toBe(502);
@@ -484,7 +484,7 @@ describe('limits', () => {
 });
 
 describe('TLS', () => {
-  test('a renewed certificate is used without a restart; a broken one is not', async () => {
+  test('reloads a renewed certificate, and ignores an invalid one', async () => {
     const serial = () =>
       new Promise<string>((resolve, reject) => {
         const socket = tlsConnect(
@@ -507,7 +507,7 @@ describe('TLS', () => {
     writeFileSync(pki.file('tls.key'), intact);
   });
 
-  test('TLS 1.1 is refused', async () => {
+  test('refuses TLS 1.1', async () => {
     const options = {
       port: door.ports.door,
       host: '127.0.0.1',
@@ -532,14 +532,14 @@ describe('the ops port', () => {
     return post(door.ports.ops, pki, body ?? '', { path, client, method: body === undefined ? 'GET' : 'POST' });
   };
 
-  test('no certificate, no answer; a token does not help', async () => {
+  test('requires an operator or monitoring certificate, and ignores tokens', async () => {
     await expect(post(door.ports.ops, pki, '', { method: 'GET', path: '/status', token: good })).rejects.toThrow();
     const forged = await pki.issue(pki.organization, OPERATOR_URI);
     expect((await post(door.ports.ops, pki, '', { method: 'GET', path: '/status', client: forged })).status).toBe(401);
     expect((await ops('/status', 'node')).status).toBe(403);
   });
 
-  test('status', async () => {
+  test("reports the node's and the signer's status", async () => {
     expect((await ops('/status', 'monitoring')).body).toMatchObject({
       reachable: true,
       blockNumber: 7,
@@ -558,7 +558,7 @@ describe('the ops port', () => {
     });
   });
 
-  test('metrics: ours and the ones of geth; clients cannot make labels', async () => {
+  test("serves the gateway's and geth's metrics, without client-controlled labels", async () => {
     await send(rpc('eth_madeUp123'), { token: good });
     const { text } = await ops('/metrics', 'monitoring');
     expect(text).toContain('chain_head_block 7');
@@ -567,7 +567,7 @@ describe('the ops port', () => {
     expect(text).not.toContain('madeUp');
   });
 
-  test('consensus calls: the listed ones, for the operator alone', async () => {
+  test('allows only the listed consensus calls, and only for the operator', async () => {
     const propose = { method: 'istanbul_propose', params: ['0x1', true] };
     expect((await ops('/consensus', 'operator', propose)).body).toEqual({ result: null });
     expect(node.calls).toEqual([{ method: 'istanbul_propose', params: ['0x1', true] }]);
@@ -576,7 +576,7 @@ describe('the ops port', () => {
     expect((await ops('/consensus', 'operator', '{')).status).toBe(400);
   });
 
-  test('the audit log: every signature, as lines that verify, for those who may look', async () => {
+  test('exports a verifiable audit log to the operator and monitoring roles', async () => {
     const transaction = { from: hsm.account.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
     const bearer = await token('audited', 'rpc://eth_*');
     expect((await send(rpc('eth_signTransaction', [transaction]), { token: bearer })).body.result).toMatch(/^0x/);
@@ -591,7 +591,7 @@ describe('the ops port', () => {
         node: 'alpha-member',
       },
     ]);
-    await until(async () => (await ops('/audit', 'operator')).text !== ''); // the first checkpoint
+    await until(async () => (await ops('/audit', 'operator')).text !== ''); // Wait for the first checkpoint.
     const covered = (await ops('/audit?after=0&limit=1', 'operator')).text.trimEnd().split('\n');
     expect(await verifyAudit(covered, { publicKey: hsm.keys()[0]!.publicKey })).toMatchObject({ ok: true, faults: [] });
     expect((await ops('/metrics', 'operator')).text).toMatch(
@@ -602,12 +602,12 @@ describe('the ops port', () => {
     expect((await ops('/audit?after=1000', 'operator')).status).toBe(404);
   });
 
-  test('evidence', async () => {
+  test('serves evidence to the operator', async () => {
     expect((await ops('/evidence', 'operator')).body).toMatchObject({ own: { uid: process.getuid!() }, processes: [] });
   });
 });
 
-test('a thousand bad requests: always a clean JSON-RPC error, never a signature', async () => {
+test('answers 1000 malformed requests with JSON-RPC errors and signs nothing', async () => {
   const agent = new Agent({ keepAlive: true, maxSockets: 8 });
   const signed = await signedForUsers();
   const methods = fc.constantFrom(
@@ -642,7 +642,7 @@ test('a thousand bad requests: always a clean JSON-RPC error, never a signature'
   const transaction = fc.dictionary(names, odd, { minKeys: 1, noNullPrototype: true }).map((fields) => ({
     from: hsm.account.address,
     ...fields,
-    chainId: '0x1', // never right, so that nothing random is ever signed
+    chainId: '0x1', // Always the wrong chain, so that no random transaction is signed.
   }));
   const params = fc.oneof(fc.array(transaction, { maxLength: 2 }), fc.array(odd, { maxLength: 3 }), odd);
   const call = fc.record({ jsonrpc: fc.constant('2.0'), id: fc.oneof(fc.nat(), odd), method: methods, params });

@@ -1,4 +1,4 @@
-/** The users' door: HTTPS and WSS on one port. */
+/** The gateway's listener for users: HTTPS and WSS on one port. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -46,14 +46,14 @@ import { UnreadAnswers } from './unread.ts';
 import { WebSocketSession } from './websocket.ts';
 
 const MAX_WEBSOCKETS = 1024;
-/** Node.js's default for all headers, kept for those beside the token. */
+/** Node.js's default header limit, reserved for the headers other than the token. */
 const OTHER_HEADERS_LENGTH = 16 * 1024;
 
 export interface DoorParts {
   config: DoorConfig;
   tls: TlsFiles;
   authenticator: Authenticator;
-  /** Absent: this door has no database to keep them in. */
+  /** Absent if this gateway has no database for tickets. */
   tickets: Tickets | undefined;
   disabled: DisabledUsers | undefined;
   dispatcher: Dispatcher;
@@ -64,7 +64,7 @@ export interface DoorParts {
   drainTimes: DrainTimes;
 }
 
-/** TLS options shared by the listeners; also used when the files change. */
+/** Builds the TLS options that the listeners share, at startup and on reload. */
 export function tlsOptions(files: TlsFiles) {
   return {
     cert: files.cert,
@@ -109,7 +109,7 @@ export class Door {
       IncomingMessage: WebSocketOnlyRequest,
       blockList: new BannedAddresses(bans, () => parts.metrics.refused('banned')),
       requestCert: true,
-      rejectUnauthorized: false, // a certificate is optional here; the authenticator verifies one that is shown
+      rejectUnauthorized: false, // A client certificate is optional. The authenticator verifies it if present.
       handshakeTimeout: 10_000,
       headersTimeout: 10_000,
       requestTimeout: 60_000,
@@ -136,7 +136,7 @@ export class Door {
     );
   }
 
-  /** @returns the port that is listened on */
+  /** @returns the bound port */
   async listen(): Promise<number> {
     const { host, port } = this.#parts.config.listen.door;
     await new Promise<void>((resolve, reject) => {
@@ -146,7 +146,7 @@ export class Door {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** New connections get the new certificate and CAs. Throws when the files do not fit together. */
+  /** Applies the certificate and CAs to new connections. Throws if the files do not match each other. */
   reload(files: TlsFiles): void {
     this.#server.setSecureContext(tlsOptions(files));
   }
@@ -234,7 +234,10 @@ export class Door {
     if (wait > 0) throw rateLimited(wait, 'subject');
   }
 
-  /** Runs one request. The caller must charge the answer as unread before the next turn of the event loop. */
+  /**
+   * Runs one request within the concurrency and memory limits. The caller must charge the response as unread before the
+   * next turn of the event loop.
+   */
   async #counted<T>(user: string | undefined, work: (body: Charge, budget: AnswerBudget) => Promise<T>): Promise<T> {
     enter(this.#inFlight, user, 'requests in flight');
     const body = this.#bodies.open(user);
@@ -252,7 +255,7 @@ export class Door {
     return this.#parts.config.cors.origins.includes(origin);
   }
 
-  /** A page of another origin is refused outright, since a browser sends a client certificate by itself. */
+  /** Refuses requests from unlisted origins outright, because a browser sends client certificates automatically. */
   #cors(request: IncomingMessage, response: ServerResponse): 'answered' | 'goes on' {
     const { origin } = request.headers;
     if (origin === undefined) return 'goes on';
@@ -275,9 +278,9 @@ export class Door {
     metrics.refused(error.data.reason);
     if (error.data.reason === 'internal') log.error({ err: error.cause }, 'unexpected error');
     if (response.headersSent || response.destroyed) return;
-    // what is left of a large body is not worth reading; a small one is, since a new TLS handshake costs more
+    // Drain a small body to keep the connection, since a new TLS handshake costs more. Close on a large one.
     const small = Number(request.headers['content-length']) < 65_536;
-    // a connection that was cut off has no socket any more
+    // An aborted request has no socket.
     const banned = this.#parts.authenticator.bans.isBanned(request.socket?.remoteAddress ?? '');
     if (banned || (!request.complete && !small)) response.setHeader('connection', 'close');
     this.#drain.beforeAnswer(response);
@@ -387,12 +390,12 @@ export class Door {
   }
 }
 
-/** By whom limits go; undefined for another door, whose users are many, and were limited there. */
+/** Returns the key for per-user limits. Undefined for another gateway, which has already limited its users. */
 function limited(identity: Identity): string | undefined {
   return identity.isNode ? undefined : identityKey(identity);
 }
 
-/** @throws RpcError when there is no room, or `user` has his share of it */
+/** Takes a slot. @throws RpcError if all slots are taken, or `user` has reached their share */
 function enter(places: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
   if (places.enter(user)) return;
   throw places.count < places.limit ? overShare(what, places.limit) : overloaded(places.limit);

@@ -39,7 +39,7 @@ interface Pod {
   stop(): Promise<void>;
 }
 
-describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', () => {
+describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
   let pki: TestPki;
   let chain: TestChain;
   let postgres: TestPostgres;
@@ -98,7 +98,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     return agent;
   }
 
-  /** Reads and signed sends without pause or retry, by Node's agent, undici's fetch and ethers. */
+  /** Sends reads and transactions continuously and without retries, through Node's agent, undici's fetch and ethers. */
   function startLoad(port: number): { hashes: string[]; stop(): Promise<string[]> } {
     const agent = keptAlive();
     const dispatcher = new Dispatcher({ connect: { ca: pki.organization.certificatePem } });
@@ -150,7 +150,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
         return pod.stop();
       },
     ],
-  ])('under load behind a Service no request fails: %s', async (_, terminate) => {
+  ])('fails no request under load behind a Service: %s', async (_, terminate) => {
     const [leaving, staying] = await Promise.all([startPod({ preStopMs: 0, drain: { quietMs: 1_500 } }), startPod()]);
     await Promise.all([leaving.forwardTo(staying), staying.forwardTo(leaving)]);
     const service = new TestService();
@@ -176,7 +176,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     }
   });
 
-  test('an idle connection stays open, and its next request is served with Connection: close', async () => {
+  test('keeps an idle connection open and serves its next request with Connection: close', async () => {
     const pod = await startPod({ drain: { quietMs: 1_500 } });
     const [first, second] = [keptAlive(), keptAlive()];
     const read = (agent: Agent) => post(pod.port, pki, rpc('eth_blockNumber'), { token, agent });
@@ -192,7 +192,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     await stopped;
   });
 
-  test('every pipelined request is answered', async () => {
+  test('answers every pipelined request', async () => {
     const pod = await startPod({ drain: { quietMs: 1_500 } });
     const socket = connect({ host: '127.0.0.1', port: pod.port, ca: pki.organization.certificatePem });
     await once(socket, 'secureConnect');
@@ -203,7 +203,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     await stopped;
   });
 
-  test('the preStop hook alone stops nothing, and keep-alive resumes', async () => {
+  test('keeps serving and resumes keep-alive if no shutdown follows the preStop hook', async () => {
     const pod = await startPod({ preStopMs: 0, drain: { resumeMs: 0 } });
     const agent = keptAlive();
     const read = () => post(pod.port, pki, rpc('eth_blockNumber'), { token, agent });
@@ -212,7 +212,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     await until(async () => (await read()).headers.connection === 'keep-alive');
   });
 
-  test('a transfer that waits longer than the gateway can is answered with 202 and its id', async () => {
+  test('returns 202 and the ID for a transfer that would wait beyond the grace period', async () => {
     const pod = await startPod({ drain: { maxMs: 0, graceMs: 6_000 } });
     await chain.rpc('anvil_setBalance', [ACCOUNT.address, '0x64']);
     await chain.rpc('evm_setIntervalMining', [0]);
@@ -226,7 +226,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
   test.each<[string, number, string, (pod: Pod) => unknown]>([
     ['the gateway stops', 1001, 'draining', (pod) => void pod.stop()],
     ['geth exits', 1013, 'node_unavailable', (pod) => pod.geth.kill()],
-  ])('when %s a WebSocket is closed with %i after its calls in flight', async (_, code, reason, terminate) => {
+  ])('when %s, closes a WebSocket with %i after its calls in flight', async (_, code, reason, terminate) => {
     const pod = await startPod();
     const headers = { authorization: `Bearer ${token}` };
     const socket = new WebSocket(`wss://localhost:${pod.port}/`, { ca: pki.organization.certificatePem, headers });
@@ -255,7 +255,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway that shuts down', (
     expect((await closed)[0]).toBe(code);
   });
 
-  test('its successor is ready only once it can sign, and stays ready when the HSM fails later', async () => {
+  test('reports a new pod ready only once it can sign, and keeps it ready if the HSM fails later', async () => {
     const hsm = new MemoryHsm(7);
     const ready = vi.spyOn(hsm, 'ready').mockReturnValue(false);
     const pod = await startPod({}, hsm);

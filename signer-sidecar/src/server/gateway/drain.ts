@@ -2,21 +2,21 @@
  * Shuts down the gateway's listener without failing a request.
  *
  * Kubernetes removes a pod from its Services some time after it starts to stop the pod, and never moves established
- * connections. So the gateway first hands its clients over: it serves every request and answers with `Connection: close`.
- * Idle connections stay open meanwhile, because closing one races with the client's next request.
+ * connections. So the gateway first hands its clients over: it serves every request with `Connection: close`. Idle
+ * connections stay open meanwhile, because closing one races with the client's next request.
  */
 import type { ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Milliseconds. */
+/** Timings of a drain, in milliseconds. */
 export interface DrainTimes {
   /** The handover lasts at least this long, so that the pod's endpoint is removed everywhere. */
   readonly minMs: number;
-  /** It ends once no client has sent a request for this long. */
+  /** The handover ends once no client has sent a request for this long. */
   readonly quietMs: number;
-  /** It lasts at most this long. A QuorumNode's own Service keeps sending clients to a terminating pod. */
+  /** Maximum duration of the handover. A QuorumNode's own Service keeps sending clients to a terminating pod. */
   readonly maxMs: number;
   /** Time for requests in flight after the listener has closed. */
   readonly graceMs: number;
@@ -24,7 +24,7 @@ export interface DrainTimes {
   readonly resumeMs: number;
 }
 
-/** For a gateway that no Service points to. Without recent clients it stops at once. */
+/** Timings for a gateway that no Service points to. Without recent clients, it stops immediately. */
 export const defaultDrainTimes: DrainTimes = {
   minMs: 0,
   quietMs: 300,
@@ -52,7 +52,7 @@ export class Drain {
   #resume: NodeJS.Timeout | undefined;
   #closed = false;
 
-  /** Create it before the server gets its request handler. */
+  /** Must be constructed before the server gets its request handler. */
   constructor(server: Server, times: DrainTimes) {
     this.#server = server;
     this.#times = times;
@@ -80,7 +80,7 @@ export class Drain {
     return this.#stopWaiting.signal;
   }
 
-  /** Marks a connection as one of another gateway. */
+  /** Marks a connection as coming from another gateway. */
   fromGateway(socket: Socket): void {
     this.#gateways.add(socket);
   }
@@ -90,7 +90,7 @@ export class Drain {
     if (this.#handover === undefined) return;
     const { socket } = response.req;
     if (this.#gateways.has(socket) && !this.#closed) return;
-    // Pipelined requests behind this one are already running and need their answers.
+    // Pipelined requests behind this one are already running and need their responses.
     if (this.#responses.get(socket) === response) response.setHeader('connection', 'close');
   }
 
@@ -114,8 +114,8 @@ export class Drain {
   }
 
   /**
-   * Hands clients over unless that is done, closes the listener, and lets requests in flight finish.
-   * @param others the work that is not an HTTP response: `end` starts to close it, `busy` is true while some remains
+   * Hands clients over if that has not happened yet, closes the listener, and lets requests in flight finish.
+   * @param others work other than HTTP responses: `end` starts closing it, and `busy` is true while some remains
    */
   async close(others: { end(): void; busy(): boolean }): Promise<void> {
     const { minMs, quietMs, graceMs } = this.#times;

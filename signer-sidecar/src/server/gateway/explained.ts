@@ -1,4 +1,4 @@
-/** Adds what the gateway knows about the chain to a node's errors for simulated calls: its EVM version, and that gas is free. */
+/** Adds hints about the chain's EVM version and free gas to a node's errors for simulated calls. */
 import { simulatedBy } from '../../adapters/geth/call-params.ts';
 import { isMissingOpcode, withEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { adviceOn, USE_PRICE_ZERO } from '../../adapters/geth/node-advice.ts';
@@ -6,7 +6,7 @@ import type { CallPasser, ChainClient } from '../../adapters/geth/upstream.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
 import { isErrorText } from './dialect.ts';
 
-/** GoQuorum charges the price of a simulated call even where the pool takes none, so an account without funds gets these. */
+/** Errors for an account without funds. GoQuorum charges the gas price of a simulated call even where gas is free. */
 const CANNOT_PAY = /^(err: )?insufficient funds|^gas required exceeds allowance/i;
 
 export class ExplainedCalls implements CallPasser {

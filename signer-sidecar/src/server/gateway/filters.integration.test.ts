@@ -1,4 +1,4 @@
-/** A gateway without a signer: events as ethers and viem follow them, filters over a WebSocket, and the path /geth. */
+/** Tests a gateway without a signer: events in ethers and viem, WebSocket filters, and the /geth path. */
 import { once } from 'node:events';
 import { Contract, id, Wallet } from 'ethers';
 import { pino } from 'pino';
@@ -17,7 +17,7 @@ import {
 } from '../../../test/gateway/door-fixture.ts';
 import { type RunningDoor, startDoor } from '../../programs/door.ts';
 
-/** A contract that answers every call with the event `Called()`. */
+/** Creation code of a contract that emits `Called()` on every call. */
 const CREATION = `0x602780600b6000396000f37f${id('Called()').slice(2)}60006000a100`;
 const FREE = { type: 0, gasPrice: 0, gasLimit: 200_000 };
 
@@ -45,7 +45,7 @@ afterAll(async () => {
 const ask = async (method: string, params: unknown[] = []) =>
   (await post(door.ports.door, pki, rpc(method, params), { token })).body;
 
-test('over HTTP the events of a contract arrive, at ethers and at viem', async () => {
+test('delivers contract events to ethers and viem over HTTP', async () => {
   const user = provider(door.ports.door, pki, token);
   const wallet = new Wallet(id('a key'), user);
   const created = await (await wallet.sendTransaction({ ...FREE, data: CREATION })).wait();
@@ -75,13 +75,13 @@ test('over HTTP the events of a contract arrive, at ethers and at viem', async (
   user.destroy();
 });
 
-test('over HTTP a subscription is refused, with what to do instead', async () => {
+test('refuses a subscription over HTTP and names the alternatives', async () => {
   const { error } = await ask('eth_subscribe', ['newHeads']);
   expect(error).toMatchObject({ code: -32601, data: { reason: 'method_not_exposed', method: 'eth_subscribe' } });
   expect(error.data.action).toMatch(/eth_newFilter.*wss:/);
 });
 
-test("/geth answers in geth's shapes: singly, in a batch, over a WebSocket, and when it refuses a whole request", async () => {
+test("returns geth's error format at /geth for calls, batches, WebSockets and refused requests", async () => {
   const calls = [rpc('web3_clientVersion'), rpc('eth_getFilterChanges', ['0x1']), rpc('eth_getBalance', ['0x1'])];
   const socket = new WebSocket(`wss://localhost:${door.ports.door}/geth`, {
     ca: pki.organization.certificatePem,
@@ -93,7 +93,7 @@ test("/geth answers in geth's shapes: singly, in a batch, over a WebSocket, and 
     socket.send(typeof body === 'string' ? body : JSON.stringify(body));
     const [[frame], reply] = await Promise.all([once(socket, 'message'), http(body)]);
     expect(reply.status).toBe(200);
-    // anvil answers an unknown filter with an empty list, so the second call is no error over a WebSocket.
+    // anvil returns an empty list for an unknown filter, so the second call may succeed over a WebSocket.
     const errors = [reply.body, JSON.parse(String(frame))].flat().flatMap(({ error }) => error ?? []);
     expect(errors.length).toBeGreaterThan(0);
     for (const error of errors) expect(Object.keys(error)).toEqual(['code', 'message']);
@@ -107,7 +107,7 @@ test("/geth answers in geth's shapes: singly, in a batch, over a WebSocket, and 
   expect((await post(door.ports.door, pki, calls[0], { token, path: '/geth/x' })).status).toBe(404);
 });
 
-test('over a WebSocket a filter works: it stays with one node', async () => {
+test('creates, polls and uninstalls a filter over a WebSocket', async () => {
   const socket = new WebSocket(`wss://localhost:${door.ports.door}/`, {
     ca: pki.organization.certificatePem,
     headers: { authorization: `Bearer ${token}` },
@@ -120,7 +120,7 @@ test('over a WebSocket a filter works: it stays with one node', async () => {
   const { result: filter } = await call('eth_newBlockFilter', []);
   await until(async () => (await call('eth_getFilterChanges', [filter])).result.length > 0);
   expect((await call('eth_uninstallFilter', [filter])).result).toBe(true);
-  // what the node refuses says what to do here, too
+  // The node's errors carry advice over a WebSocket too.
   const { error } = await call('eth_subscribe', ['nonsense']);
   expect(error.data).toMatchObject({ reason: 'node', method: 'eth_subscribe', action: expect.any(String) });
   socket.close();

@@ -1,4 +1,4 @@
-/** A flood from one address, and those who are let in. */
+/** Tests that a flood from one address does not lock out authenticated clients. */
 import { Agent, request } from 'node:https';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -14,7 +14,7 @@ const realNow = performance.now.bind(performance);
 let aheadMs = 0;
 let stoppedAt: number | undefined;
 
-/** Stops the gateway's monotonic clock until the test ends. It never runs backwards. @returns advances it by milliseconds */
+/** Freezes the gateway's monotonic clock until the test ends. @returns a function that advances it by milliseconds */
 function stopClock(): (ms: number) => void {
   stoppedAt = Math.ceil(performance.now());
   onTestFinished(() => {
@@ -37,7 +37,7 @@ afterAll(async () => {
   vi.restoreAllMocks();
 });
 
-/** HTTP status, or `dropped`. */
+/** Sends one request and returns its HTTP status, or `dropped`. */
 function send(localAddress: string, token?: string, agent?: Agent): Promise<number | 'dropped'> {
   return new Promise((resolve) => {
     const outgoing = request(
@@ -61,7 +61,7 @@ function send(localAddress: string, token?: string, agent?: Agent): Promise<numb
   });
 }
 
-/** Until it is dropped. Over one connection: a TLS handshake each would make it too slow to be a flood on a busy machine. */
+/** Sends requests until one is dropped. Reuses one connection, because handshakes would be too slow on a busy host. */
 async function flood(address: string, times: number): Promise<(number | 'dropped')[]> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   const seen: (number | 'dropped')[] = [];
@@ -70,7 +70,7 @@ async function flood(address: string, times: number): Promise<(number | 'dropped
   return seen;
 }
 
-/** Does `work` while an address sends more than it may, from its first refusal for that on. */
+/** Runs `work` while `address` keeps exceeding its rate limit. */
 async function flooded(address: string, token: string | undefined, work: () => Promise<void>): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 8 });
   let [refused, ended] = [0, false];
@@ -86,7 +86,7 @@ async function flooded(address: string, token: string | undefined, work: () => P
   expect(refused).toBeGreaterThan(before);
 }
 
-test('is refused, then slowed down, then dropped before TLS; nobody else notices', async () => {
+test('refuses, rate-limits and then drops a flooding address, and serves other addresses', async () => {
   const advance = stopClock();
   const seen = await flood('127.0.5.1', 1_000);
   expect(seen[0]).toBe(401);
@@ -97,7 +97,7 @@ test('is refused, then slowed down, then dropped before TLS; nobody else notices
     while (later.length < 20) later.push(await send('127.0.5.1'));
     return later.filter((answer) => answer !== 'dropped').length;
   };
-  // every two seconds one is let through
+  // One connection is admitted every two seconds.
   advance(1_900);
   expect(await letThrough()).toBe(0);
   advance(200);
@@ -112,18 +112,18 @@ test('is refused, then slowed down, then dropped before TLS; nobody else notices
   expect(metrics.text).toMatch(/^quorum_door_banned_addresses 1$/m);
 });
 
-test('somebody good who comes after the flood does not wait for the end of the ban, and ends it for all at his address', async () => {
+test('admits a valid client from a banned address after the flood, and lifts the ban', async () => {
   const address = '127.0.5.6';
   const good = await issuer.token('heidi', 'rpc://eth_*');
   const advance = stopClock();
   expect((await flood(address, 1_000)).at(-1)).toBe('dropped');
-  // the first ban lasts 15 s
+  // Well within the first ban of 15 s.
   advance(2_100);
   expect(await send(address, good)).toBe(200);
   expect(await send(address)).not.toBe('dropped');
 });
 
-test('an address that somebody good uses, too, is slowed down and not dropped', async () => {
+test('rate-limits but never drops an address that a valid client shares', async () => {
   const good = await issuer.token('bob', 'rpc://eth_*');
   expect(await send('127.0.5.3', good)).toBe(200);
   const seen = await flood('127.0.5.3', 500);
@@ -132,7 +132,7 @@ test('an address that somebody good uses, too, is slowed down and not dropped', 
   expect(await send('127.0.5.3', good)).toBe(200);
 });
 
-test('new tokens get in from an address whose turns a flood takes', async () => {
+test('accepts new tokens from an address that is being flooded without tokens', async () => {
   const address = '127.0.5.4';
   expect(await send(address, await issuer.token('carol', 'rpc://eth_*'))).toBe(200);
   await flooded(address, undefined, async () => {
@@ -142,7 +142,7 @@ test('new tokens get in from an address whose turns a flood takes', async () => 
   });
 });
 
-test('a flood that forges tokens keeps nobody out who was here before', async () => {
+test("accepts a returning user's new tokens during a flood of forged tokens", async () => {
   const address = '127.0.5.5';
   expect(await send(address, await issuer.token('grace', 'rpc://eth_*'))).toBe(200);
   const forged = await (await makeIssuer()).token('mallory', 'rpc://eth_*');

@@ -31,7 +31,7 @@ const entry = (keys: Key[], fetched = true): FollowedIssuer => ({
   fetched,
 });
 
-/** By default a token waits longer than any test, so a test fails if one waits that should not. */
+/** By default a token waits longer than any test, so an unexpected wait fails the test. */
 function follow(initial: FollowedIssuer | undefined, options: Partial<FollowOptions> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-issuers-'));
   const file = join(folder, 'issuers.json');
@@ -49,7 +49,7 @@ function follow(initial: FollowedIssuer | undefined, options: Partial<FollowOpti
   return { verifier, write, file };
 }
 
-test('a token with a new key asks for a fetch, waits, and is accepted when the key arrives', async () => {
+test('requests a fetch for a token with an unknown key, and accepts the token when the key arrives', async () => {
   const { verifier, write } = follow(entry([first]));
   const waiting = verifier.verify(second.token);
   expect(verifier.status().wanted).toEqual([issuer]);
@@ -58,7 +58,7 @@ test('a token with a new key asks for a fetch, waits, and is accepted when the k
   expect(verifier.status()).toEqual({ version, wanted: [] });
 });
 
-test('a key that does not arrive is refused, and is accepted if it arrives later', async () => {
+test('refuses a token whose key does not arrive in time, and accepts it once the key is there', async () => {
   const { verifier, write } = follow(entry([first]), { waitMs: 10 });
   await expect(verifier.verify(second.token)).rejects.toMatchObject({ httpStatus: 401 });
   expect(verifier.status().wanted).toEqual([issuer]);
@@ -67,7 +67,7 @@ test('a key that does not arrive is refused, and is accepted if it arrives later
   expect(await verifier.verify(second.token)).toMatchObject({ subject: 'second' });
 });
 
-test('only a bounded number of requests wait, and known keys are served meanwhile', async () => {
+test('limits the number of waiting requests, and serves known keys meanwhile', async () => {
   const { verifier, write } = follow(entry([first]), { maxWaiting: 1 });
   const waiting = verifier.verify(second.token);
   await expect(verifier.verify(second.token)).rejects.toMatchObject({ httpStatus: 503, data: { retryable: true } });
@@ -77,15 +77,15 @@ test('only a bounded number of requests wait, and known keys are served meanwhil
 });
 
 test.each([
-  ['whose keys the user supplies', entry([first], false), second.token],
+  ['of an issuer with static keys', entry([first], false), second.token],
   ['for another audience', entry([first]), second.forOthers],
-])('a token %s neither waits nor asks for a fetch', async (_, initial, token) => {
+])('refuses a token %s without waiting or requesting a fetch', async (_, initial, token) => {
   const { verifier } = follow(initial);
   await expect(verifier.verify(token)).rejects.toMatchObject({ httpStatus: 401 });
   expect(verifier.status().wanted).toEqual([]);
 });
 
-test('a removed key is refused at once, also for a cached token', async () => {
+test('refuses a cached token as soon as its key is removed', async () => {
   const { verifier, write } = follow(entry([first]));
   await verifier.verify(first.token);
   write(entry([second]));
@@ -93,7 +93,7 @@ test('a removed key is refused at once, also for a cached token', async () => {
   await expect(verifier.verify(first.token)).rejects.toMatchObject({ httpStatus: 401 });
 });
 
-test('an invalid or missing file leaves the issuers in force', async () => {
+test('keeps the issuers when the file is invalid or missing', async () => {
   const { verifier, file } = follow(entry([second]));
   for (const damage of [() => writeFileSync(file, '{"issuers":'), () => rmSync(file)]) {
     damage();
@@ -102,13 +102,13 @@ test('an invalid or missing file leaves the issuers in force', async () => {
   }
 });
 
-test('the keys in door.json are not trusted while the file is missing', async () => {
+test('does not trust the keys in door.json while the issuers file is missing', async () => {
   await expect(follow(undefined).verifier.verify(first.token)).rejects.toMatchObject({
     data: { reason: 'invalid_token' },
     message: expect.stringContaining('not configured'),
   });
 });
 
-test('the body of a client that left while its token waited fails instead of hanging', async () => {
+test('fails to read the body of a client that disconnected while its token waited', async () => {
   await expect(collect(new PassThrough().destroy(), 1)).rejects.toThrow('aborted');
 });

@@ -15,11 +15,11 @@ import type { Identity } from '../../base/identity.ts';
 import { TokenVerifier } from './tokens.ts';
 
 export interface FollowOptions {
-  /** Milliseconds between two reads of the file. */
+  /** Polling interval for the file. */
   pollMs: number;
-  /** Milliseconds that tokens wait for a key, counted from the first token that named it. */
+  /** Time that tokens wait for a key, counted from the first token that named it. */
   waitMs: number;
-  /** Requests that may wait at once, and unknown keys that are remembered. Anybody can invent a `kid`. */
+  /** Limit for waiting requests and for remembered unknown keys, because any client can invent a `kid`. */
   maxWaiting: number;
 }
 
@@ -38,12 +38,12 @@ export class FollowedIssuers extends TokenVerifier {
   readonly #events = new EventEmitter().setMaxListeners(0);
   /** Unknown and removed keys, oldest first, with the `performance.now()` until which tokens wait for them. */
   readonly #missing = new Map<string, number>();
-  /** By issuer, the `performance.now()` until which the operator is asked for its keys. */
+  /** By issuer, the `performance.now()` until which the status requests a key fetch from the operator. */
   readonly #wanted = new Map<string, number>();
   #issuers: readonly FollowedIssuer[] = [];
   #version: string | undefined;
 
-  /** @param configured used only without a file: they are a copy from the past, and may hold revoked keys */
+  /** @param configured used only without a file, because this older copy may hold revoked keys */
   constructor(
     configured: readonly FollowedIssuer[],
     file: string | undefined,
@@ -68,7 +68,7 @@ export class FollowedIssuers extends TokenVerifier {
     return { version: this.#version, wanted };
   }
 
-  /** Reads the file now. If it is missing or invalid, the current issuers stay in force. */
+  /** Reloads the file. If it is missing or invalid, the current issuers stay in effect. */
   reload(): void {
     const text = this.#file === undefined ? undefined : readIfPresent(this.#file);
     if (text === undefined || issuersVersion(text) === this.#version) return;
@@ -104,7 +104,7 @@ export class FollowedIssuers extends TokenVerifier {
     this.#events.emit('loaded');
   }
 
-  /** The unknown key that an otherwise plausible token names, if the operator can fetch it. */
+  /** Returns the unknown key that an otherwise plausible token names, if the operator can fetch it. */
   #fetchableKey(token: string): KeyName | undefined {
     if (!this.#issuers.some(({ fetched }) => fetched) || this.claim(token) === undefined) return undefined;
     const { kid } = decodeProtectedHeader(token);

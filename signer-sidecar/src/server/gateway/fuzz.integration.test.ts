@@ -1,6 +1,6 @@
 /**
- * Bad input of every kind at a door over TLS, generated: always a clean error, in time, and never a signature.
- * CASES (10,000 when absent) and SEED choose how many and which.
+ * Fuzzes a gateway over TLS. Bad input must get a clean, timely error and never a signature. The environment variables
+ * CASES (default 10,000) and SEED select the cases.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
@@ -36,7 +36,7 @@ const SEED = Number(process.env.SEED ?? 20_260_605);
 const AT_ONCE = 24;
 const HANG_MS = 30_000;
 const MAX_BODY = 65_536;
-/** Refusals are counted by address, so a good many addresses are needed to get past the first refusal. */
+/** Refusals are rate-limited per address, so the cases are spread over many loopback addresses. */
 const ADDRESSES = 200;
 
 const log = pino({ level: 'silent' });
@@ -46,14 +46,14 @@ let geth: Server;
 let store: EmbeddedStore;
 let door: RunningDoor;
 let good: string;
-/** Of somebody who may administer, if he had a session for it. */
+/** JWT with the admin scope, but without an administrator's session. */
 let admin: string;
 let doorConfig: (hsm: MemoryHsm) => DoorConfig;
 const quiet = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 const hsm = new MemoryHsm(3);
 const sent: string[] = [];
 
-/** geth that knows enough for a transaction to go out, so that only the door stands between bad input and a signature. */
+/** Stand-in for geth that accepts transactions, so that only the gateway keeps bad input from being signed. */
 function fakeGeth(): Server {
   const facts: Record<string, unknown> = {
     eth_gasPrice: '0x0',
@@ -124,17 +124,17 @@ afterAll(async () => {
 const transfer = () =>
   post(door.ports.door, pki, { amount: '0', receiver: `0x${'11'.repeat(20)}` }, { path: '/v1/transfers', token: good });
 
-// --- sending
+// --- Sending
 
 interface Case {
   name: string;
-  /** Absent: the door that signs without a session. */
+  /** Defaults to the gateway that signs without a session. */
   at?: RunningDoor;
   method?: string;
   path?: string;
   body?: string | Buffer;
   headers?: Record<string, string | string[]>;
-  /** Absent: a good one. Null: none. */
+  /** Defaults to a valid token. Null sends none. */
   token?: string | null;
 }
 
@@ -193,7 +193,7 @@ function send(index: number, one: Case): Promise<Reply> {
 
 const secrets = () => [good, admin];
 
-/** What is wrong with an answer; undefined when it is a clean error. */
+/** Describes what is wrong with a response, or returns undefined for a clean error. */
 function fault({ status, type, text }: Reply): string | undefined {
   if (status >= 500) return `status ${status}`;
   if (text.length > 20_000) return 'an answer that long';
@@ -225,7 +225,7 @@ function rpcFault(answer: unknown): string | undefined {
   if (result !== undefined) return 'a result';
   if (error === undefined) return 'neither result nor error';
   if (typeof error.code !== 'number' || typeof error.message !== 'string') return 'an incomplete error';
-  if (error.message === 'invalid argument 0') return undefined; // geth's own
+  if (error.message === 'invalid argument 0') return undefined; // geth's own error.
   const { reason, action } = error.data ?? {};
   if (typeof reason !== 'string' || typeof action !== 'string') return 'an error that does not say what to do';
   return reason === 'internal' ? 'an internal error' : undefined;
@@ -254,7 +254,7 @@ async function sendAll(cases: Case[]): Promise<void> {
   await expectNothingSigned();
 }
 
-/** What the audit log knows of signatures names what was signed. */
+/** On failure, the latest audit entries show what was signed. */
 async function expectNothingSigned(): Promise<void> {
   expect(hsm.signed, await lastEntry()).toBe(wanted);
 }
@@ -262,12 +262,12 @@ async function expectNothingSigned(): Promise<void> {
 const shown = ({ method, path, headers, body }: Case) =>
   JSON.stringify({ method, path, headers, body: body?.toString().slice(0, 400) }).slice(0, 800);
 
-// --- what is wrong
+// --- Invalid input
 
 const account = () => hsm.account.address;
 const to = `0x${'11'.repeat(20)}`;
 
-/** Values of wrong types and sizes, where text in hex is wanted. */
+/** Values of the wrong type or size for a hex string. */
 const wrongValue: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom<unknown>(
     -1,
@@ -303,12 +303,12 @@ const wrongValue: fc.Arbitrary<unknown> = fc.oneof(
   fc.string({ minLength: 1, maxLength: 40 }).map((text) => `x${text}`),
 );
 
-/** What is wrong elsewhere. */
+/** Whether an otherwise invalid value is valid for this field. */
 const isGood = (field: string, value: unknown) =>
   ((value === '0x' || value === '') && (field === 'data' || field === 'input')) ||
   (value === '0x00' && field === 'type');
 
-/** A transaction with one field, at least, that cannot be: all others are as they should be. */
+/** A transaction with one invalid field. */
 const wrongTransaction: fc.Arbitrary<unknown> = fc
   .record({
     field: fc.constantFrom(
@@ -398,7 +398,7 @@ const signingCall: fc.Arbitrary<{ method: string; params: unknown }> = fc
 
 const call = signingCall.map(({ method, params }) => rpc(method, params));
 
-/** The envelope is wrong. */
+/** Calls with an invalid JSON-RPC envelope. */
 const wrongCall: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom('jsonrpc', 'id', 'method').chain((field) =>
     fc.constantFrom<unknown>(null, 1.5, {}, [], true, undefined, '', 'x'.repeat(300)).map((value) => ({
@@ -420,7 +420,7 @@ const text = (value: unknown) => {
   }
 };
 
-/** Texts that are no JSON-RPC, or that say two things. */
+/** Bodies that are not JSON-RPC, or are ambiguous because of duplicate keys. */
 const wrongText: fc.Arbitrary<string | Buffer> = fc.oneof(
   fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes)),
   fc.string({ maxLength: 200 }),
@@ -456,7 +456,7 @@ const wrongText: fc.Arbitrary<string | Buffer> = fc.oneof(
 );
 
 const badText = (one: string | Buffer) => {
-  // numbers, strings and the like are JSON, and no call either
+  // Keep everything except a body that happens to be a valid call.
   const body = Buffer.isBuffer(one) ? one.toString() : one;
   return !/"method":"eth_(chainId|accounts)","params":\[\]\}$/.test(body) || /9{17}/.test(body);
 };
@@ -618,9 +618,9 @@ const restCase: fc.Arbitrary<Case> = fc.oneof(
   },
 );
 
-/** The HSM process of an organization whose passwords, codes and PINs nobody knows. */
+/** Stand-in HSM process that rejects every password, invitation code and PIN. */
 class ClosedHsm extends MemoryHsm implements AccountHsm {
-  /** None, as before the first login: so there are no checkpoints, and whatever is signed was asked for. */
+  /** No keys, as before the first login. That prevents checkpoints, so any signature comes from a request. */
   override keys() {
     return [];
   }
@@ -646,7 +646,7 @@ const credentialPaths = ['sessions', 'bootstrap', 'enrolments', 'password', 'use
   (name) => `/v1/${name}`,
 );
 
-/** What may be right in one field or another: all together it opens nothing. */
+/** Bodies whose individual fields may be valid, but which unlock nothing. */
 const credentialBody = fc
   .array(
     fc.tuple(
@@ -690,11 +690,11 @@ const credentialCase: fc.Arbitrary<Case> = fc.oneof(
   },
 );
 
-// --- tokens
+// --- Tokens
 
 type BadToken = { name: string; token: string | null; headers?: Case['headers'] };
 
-/** Makers of tokens that must not be taken; each has something of its own, so that no two are the same. */
+/** Returns generators of invalid tokens. Each round produces a distinct token. */
 async function badTokenMakers(): Promise<((round: number) => Promise<BadToken>)[]> {
   const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const now = () => Math.floor(Date.now() / 1000);
@@ -742,9 +742,9 @@ async function badTokenMakers(): Promise<((round: number) => Promise<BadToken>)[
     named('no audience', (round) => make('alice', 'rpc://eth_*', { aud: undefined, jti: round })),
     named('no subject', (round) => make('', 'rpc://eth_*', { sub: undefined, jti: round })),
     named('an empty subject', (round) => make('', 'rpc://eth_*', { jti: round })),
-    named('a subject that is no text', (round) => make('alice', 'rpc://eth_*', { sub: round })),
+    named('a subject that is not a string', (round) => make('alice', 'rpc://eth_*', { sub: round })),
     named('the key of another organization', (round) => foreign({ kid: 'one' }, { jti: round })),
-    named('a key that is not known', (round) => foreign({ kid: `two${round}` })),
+    named('an unknown key', (round) => foreign({ kid: `two${round}` })),
     named('a key in the token itself', async (round) =>
       foreign({
         kid: 'one',
@@ -773,17 +773,17 @@ async function badTokenMakers(): Promise<((round: number) => Promise<BadToken>)[
         parts[2] = '';
       }),
     ),
-    named('a signature cut short', (round) =>
+    named('a truncated signature', (round) =>
       tampered((parts) => {
         parts[2] = parts[2]!.slice(0, round % 80);
       }),
     ),
-    named('a part missing', () =>
+    named('a missing part', () =>
       tampered((parts) => {
         parts.pop();
       }),
     ),
-    named('a part too many', () =>
+    named('extra parts', () =>
       tampered((parts) => {
         parts.push('e30', 'e30');
       }),
@@ -791,7 +791,7 @@ async function badTokenMakers(): Promise<((round: number) => Promise<BadToken>)[
     named('random bytes', (round) => randomBytes(1 + (round % 200)).toString('base64url')),
     named('too long', (round) => `${encode({ alg: 'ES256' })}.${'a'.repeat(33_000 + (round % 100))}.b`),
     named(
-      'claims that are no object',
+      'claims that are not an object',
       (round) => `${encode({ alg: 'ES256', kid: 'one' })}.${encode([round])}.${randomBytes(64).toString('base64url')}`,
     ),
     async (round) => ({
@@ -812,13 +812,13 @@ async function badTokens(count: number): Promise<BadToken[]> {
   );
 }
 
-// --- the cases
+// --- Test cases
 
 const share = (part: number) => Math.round(CASES * part);
 const sample = <T>(arbitrary: fc.Arbitrary<T>, part: number, seed: number) =>
   fc.sample(arbitrary, { numRuns: share(part), seed: SEED + seed });
 
-/** Signatures that were wanted. */
+/** Number of expected signatures. */
 let wanted = 0;
 
 async function lastEntry(): Promise<string> {
@@ -826,7 +826,7 @@ async function lastEntry(): Promise<string> {
   return rows.map(({ entry }) => entry).join('\n');
 }
 
-/** One signature, so that it is known that the door would make them, and that they are counted. */
+/** Requests one valid signature, to prove that the gateway can sign and that signatures are counted. */
 async function signsOnce(): Promise<void> {
   const reply = await post(door.ports.door, pki, rpc('personal_sign', ['0x01', account()]), { token: good });
   expect(reply.body.result).toMatch(/^0x/);
@@ -835,19 +835,19 @@ async function signsOnce(): Promise<void> {
 }
 
 describe(`${CASES} cases of bad input`, () => {
-  test('the door signs for good input', signsOnce);
+  test('signs a valid request', signsOnce);
 
-  test('JSON-RPC over HTTP', () => sendAll(sample(jsonRpcCase, 0.34, 1)));
+  test('refuses invalid JSON-RPC over HTTP', () => sendAll(sample(jsonRpcCase, 0.34, 1)));
 
-  test('bytes that are no HTTP', async () => {
+  test('refuses bytes that are not HTTP', async () => {
     const statuses = await Promise.all(sample(rawCase, 0.01, 4).map(raw));
     expect(statuses.filter((status) => status !== 'closed' && !/^HTTP\/1\.1 4\d\d /.test(status))).toEqual([]);
     expect(statuses.filter((status) => status !== 'closed').length).toBeGreaterThan(statuses.length / 2);
   });
 
-  test('REST', () => sendAll(sample(restCase, 0.17, 2)));
+  test('refuses invalid REST requests', () => sendAll(sample(restCase, 0.17, 2)));
 
-  test('REST about users, sessions and the PIN', async () => {
+  test('refuses invalid requests for users, sessions and the PIN', async () => {
     const closed = new ClosedHsm(4);
     const users = await startDoor(doorConfig(closed), log, { hsm: closed, repair: quiet });
     try {
@@ -860,7 +860,7 @@ describe(`${CASES} cases of bad input`, () => {
     }
   });
 
-  test('tokens', async () => {
+  test('refuses invalid tokens', async () => {
     const tokens = await badTokens(share(0.2));
     const transaction = text(rpc('eth_sendTransaction', [{ from: account(), to, value: '0x0', gas: '0x5208' }]));
     const body = text({ amount: '1', receiver: to });
@@ -872,7 +872,7 @@ describe(`${CASES} cases of bad input`, () => {
     );
   });
 
-  test('WebSocket: handshakes with bad tokens and tickets', async () => {
+  test('refuses WebSocket handshakes with invalid tokens and tickets', async () => {
     const tokens: Handshake[] = await badTokens(share(0.01));
     const cases = [...tokens, ...sample(ticketCase, 0.01, 6)];
     const refusals: number[] = [];
@@ -883,9 +883,9 @@ describe(`${CASES} cases of bad input`, () => {
     expect(refusals.filter((status) => status !== 401 && status !== 429)).toEqual([]);
   });
 
-  test('WebSocket: messages', () => frames(sample(frameCase, 0.18, 3)));
+  test('refuses invalid WebSocket messages', () => frames(sample(frameCase, 0.18, 3)));
 
-  test('nothing was signed or sent, and the door signs on', async () => {
+  test('has signed and sent nothing, and still signs valid requests', async () => {
     await expectNothingSigned();
     expect(sent).toEqual([]);
     await signsOnce();
@@ -905,7 +905,7 @@ const ticketCase: fc.Arbitrary<Handshake> = fc
   )
   .map((ticket) => ({ token: null, path: `/?ticket=${ticket}` }));
 
-/** The HTTP status with which a WebSocket is refused. */
+/** Returns the HTTP status with which a WebSocket handshake is refused. */
 function handshake(index: number, { token, headers = {}, path = '/' }: Handshake): Promise<number> {
   const client = new WebSocket(`wss://localhost:${door.ports.door}${path}`, {
     ca: pki.organization.certificatePem,
@@ -941,7 +941,7 @@ const rawCase: fc.Arbitrary<string | Buffer> = fc.oneof(
   ),
 );
 
-/** The first line of the answer, or `closed`. */
+/** Sends raw bytes and returns the response's first line, or `closed`. */
 function raw(bytes: string | Buffer, index: number): Promise<string> {
   return new Promise((resolve, reject) => {
     let heard = '';
@@ -983,7 +983,7 @@ const frameCase: fc.Arbitrary<Frame> = fc.oneof(
   },
 );
 
-/** Answers come in order here, since each message waits for the one before. */
+/** Each connection waits for a response before its next message, so responses need no matching by ID. */
 async function frames(cases: Frame[]): Promise<void> {
   const faults: string[] = [];
   let next = 0;
