@@ -12,11 +12,14 @@ const START_MS = 60_000;
 export interface ProbeEnd {
   /** Absent when the probe finished its task. */
   readonly died?: { readonly step: CheckStep; readonly message: string };
-  /** The end of what the module printed. It may contain the PIN if the probe logged in. */
+  /** The tail of the module's output. It may contain the PIN if the probe logged in. */
   readonly output: string;
 }
 
-/** Runs a task in a child process, so that a module that crashes or hangs ends only that process. @param callMs deadline of each call */
+/**
+ * Runs a task in a child process, so that a module's crash or hang affects only that process.
+ * @param callMs deadline of each call
+ */
 export function runProbeProcess(
   task: ProbeTask,
   environment: Readonly<Record<string, string>>,
@@ -61,7 +64,10 @@ export function runProbeProcess(
   });
 }
 
-/** What ldd would print: the loader lists every missing library, where dlopen names only the first. No code of the module runs. */
+/**
+ * Returns ldd-style output. The loader lists every missing library, whereas dlopen names only the first. No module code
+ * runs.
+ */
 export function traceLibraries(modulePath: string, environment: Readonly<Record<string, string>>): string {
   const env = { ...environment, LD_TRACE_LOADED_OBJECTS: '1', LD_PRELOAD: modulePath };
   const { stdout, stderr } = spawnSync(process.execPath, ['--version'], { env, encoding: 'utf8', timeout: START_MS });

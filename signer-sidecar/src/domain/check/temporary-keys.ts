@@ -15,15 +15,16 @@ export class KeyStoredError extends HsmError {
 }
 
 /**
- * A view of the session for the signer's own key code. Keys that it generates are session objects (CKA_TOKEN false), which the token
- * discards when the process ends, however it ends. Their label is one that `spec.keys` cannot have, and a search by label finds only them.
+ * Wraps a session for the signer's key code, so that generated keys are session objects (CKA_TOKEN false). The token
+ * discards those even if the process crashes. They get a label that `spec.keys` cannot use, and searches by label find
+ * only them.
  */
 export function withTemporaryKeys(session: Session): Session & { destroyKeys(): void } {
   const pairs: IKeyPair[] = [];
   const label = `quorum-check:${randomBytes(4).toString('hex')}`;
   const temporary = (template: ITemplate): ITemplate => ({ ...template, token: false, label });
   return Object.assign(Object.create(session) as Session, {
-    // For a module that stores them and still reports CKA_TOKEN false.
+    // Needed for modules that store the keys but still report CKA_TOKEN false.
     destroyKeys: () => pairs.splice(0).forEach(destroy),
     find: (template: ITemplate) => session.find(template.label === undefined ? template : { ...template, label }),
     generateKeyPair(mechanism: MechanismType, publicKey: ITemplate, privateKey: ITemplate): IKeyPair {

@@ -1,4 +1,4 @@
-/** Has the end of the process' log signed, every so many lines or seconds; the signed checkpoint is a line of the log itself. */
+/** Periodically signs the head of the process's log. The signed checkpoint is written as a line of the same log. */
 
 import {
   type ChainedLog,
@@ -23,7 +23,7 @@ export const defaultSealer: SealerOptions = { everyLines: 10_000, everySeconds: 
 export interface SealerParts {
   chained: ChainedLog;
   key: CheckpointKey;
-  /** Each signature has an entry of the audit log first, this one, too. */
+  /** Like every signature, a log checkpoint needs an audit entry first. */
   audit: AuditLog;
   store: Store;
   log: Logger;
@@ -55,7 +55,7 @@ export class LogSealer {
     turn();
   }
 
-  /** Seals once more, so that the end of the process is covered as far as the HSM still answers. */
+  /** Stops the timer and seals the last lines, if the HSM still responds. */
   async stop(): Promise<void> {
     this.#stopped = true;
     clearTimeout(this.#timer);
@@ -63,7 +63,6 @@ export class LogSealer {
     await this.seal().catch(() => undefined);
   }
 
-  /** Seals when it is due. */
   async look(): Promise<void> {
     const { everyLines, everySeconds } = this.#options;
     const fresh = this.#parts.chained.head().sequence - this.#sealed;

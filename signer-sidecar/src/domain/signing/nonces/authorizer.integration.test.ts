@@ -1,4 +1,4 @@
-/** Day limits of an account that is not new on its chain. */
+/** Tests daily limits for an account that already has transactions on the chain. */
 
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
@@ -17,7 +17,7 @@ const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(51);
 const daily = { name: 'daily', everyone: true, maxValuePerDay: '10' };
 const snapshot = compilePolicies([policy.parse({ ...daily, methods: ['eth_sendTransaction', 'eth_signTransaction'] })]);
-/** The account has 50 transactions there, made before there was a signer. */
+/** The account has 50 transactions from before the signer existed. */
 const chain: ChainClient = {
   call: async (method) => {
     if (method === 'eth_getBlockByNumber') return { gasLimit: '0x3938700' };
@@ -61,7 +61,7 @@ const ask = (method: LocalMethod, more: object = {}) => {
   return signer.handle(method, [transaction], { identity, rules: [] });
 };
 
-test('its first signature here is one without a nonce of ours: the nonces before it are nobody else’s', async () => {
+test('does not count earlier nonces as foreign when the first request is eth_signTransaction', async () => {
   await ask('eth_signTransaction', { nonce: '0x99' });
   await ask('eth_sendTransaction');
   expect(foreign).toBe(0);

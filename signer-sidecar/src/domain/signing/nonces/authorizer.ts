@@ -1,4 +1,4 @@
-/** Policies among what must agree before anything is signed, and the audit entry of each refusal. */
+/** Enforces the signing policies and writes an audit entry for each refusal. */
 import { randomUUID } from 'node:crypto';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
@@ -31,8 +31,8 @@ export class PolicyAuthorizer implements Authorizer {
   }
 
   /**
-   * @returns the rule that allows it; none for a transaction, whose cost is not known yet (see `charge`)
-   * @throws RpcError that names the policy and the rule, with an audit entry
+   * @returns the rule that allows the request. Empty for a transaction, whose cost is not known yet (see `charge`).
+   * @throws RpcError that names the policy and the rule, after writing an audit entry
    */
   authorize(caller: Caller, account: Account, intent: Intent): Promise<string[]> {
     return this.recorded(caller, account, intent, async () => {
@@ -42,10 +42,10 @@ export class PolicyAuthorizer implements Authorizer {
   }
 
   /**
-   * Takes what a transaction costs from the sums of the day. Policies are looked at once more: now its cost is known, and they may
-   * have changed since.
-   * @returns the rule that allows it
-   * @throws RpcError, to be recorded by `recorded`
+   * Charges a transaction's cost to the daily limits. Policies are evaluated again, because the cost is now known and
+   * they may have changed.
+   * @returns the rule that allows the transaction
+   * @throws RpcError, to be audited by `recorded`
    */
   async charge(
     locked: LockedAccount,
@@ -59,13 +59,16 @@ export class PolicyAuthorizer implements Authorizer {
     return [free?.rule ?? (await locked.spending.charge(id, permits, takenBy(intent)))];
   }
 
-  /** As `charge`, for what is signed without a nonce of ours: in a database transaction of its own, and for good. */
+  /**
+   * Like `charge`, for a signature that does not allocate a nonce. Runs in its own database transaction, and is never
+   * refunded.
+   */
   async spend(caller: Caller, account: Account, intent: Intent): Promise<readonly string[]> {
     return this.recorded(caller, account, intent, async () => {
       const free = freely(this.#permits(caller, account, intent));
       if (free !== undefined) return [free.rule];
       try {
-        // this may be the account's first signature here: its nonces begin where the chain says
+        // This may be the account's first signature, so seed its nonce row from the chain.
         const seed = await chainNonce(this.#parts.chain, account.address);
         return await this.#parts.store.transaction(async (queries) => {
           await lockNonce(queries, account.address, seed);
@@ -81,7 +84,7 @@ export class PolicyAuthorizer implements Authorizer {
     });
   }
 
-  /** Does the work; a refusal by policy gets its audit entry before it is answered. */
+  /** Runs `work`, and writes an audit entry before rethrowing a policy refusal. */
   async recorded<T>(caller: Caller, account: Account, intent: Intent, work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -107,16 +110,16 @@ export class PolicyAuthorizer implements Authorizer {
   }
 }
 
-/** One that has no sum to look at. */
+/** Finds a permit without a daily limit. */
 function freely(permits: readonly Permit[]): Permit | undefined {
   return permits.find(({ budgets }) => budgets.length === 0);
 }
 
-/** One of the questions that must be answered with yes before anything is signed. */
+/** A check that must pass before anything is signed. */
 export interface Authorizer {
   /**
-   * @returns the rules that allowed it, in words for the audit log
-   * @throws RpcError that names the rule which refuses
+   * @returns the rules that allowed the request, for the audit log
+   * @throws RpcError that names the refusing rule
    */
   authorize(caller: Caller, account: Account, intent: Intent): string[] | Promise<string[]>;
 }

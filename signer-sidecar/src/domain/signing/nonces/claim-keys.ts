@@ -1,9 +1,9 @@
-/** The idempotency keys of a batch, under the account's lock. */
+/** Claims and releases the idempotency keys of a batch, under the account's lock. */
 import type { Queries } from '../../../adapters/store/store.ts';
 import { earlierNotSettled, idempotencyConflict } from '../../../base/errors.ts';
 import type { Decision, Waiting } from './nonce-batch.ts';
 
-/** Takes the idempotency keys of a batch; finds those that were used before. */
+/** Claims a batch's idempotency keys and finds the requests that repeat an earlier one. */
 export async function claimKeys(
   queries: Queries,
   batch: Waiting[],
@@ -33,12 +33,13 @@ export async function claimKeys(
       [issuer, subject, idempotencyKey],
     );
     if (known?.unsettled && known.request_hash === requestHash) {
-      // It was restored as given up after a failover, and may still be mined.
+      // The transaction was restored as abandoned after a failover, and may still be mined.
       decisions.set(waiting, { error: earlierNotSettled(known.transaction_id, known.unsettled) });
       continue;
     }
     if (known?.lives === false && !batch.some(({ id }) => id === known.transaction_id)) {
-      // its transaction was given up; or the embedded database committed the key with an audit entry, and no transaction after that
+      // Take over the key. Its transaction was abandoned, or the embedded database committed the key with an audit
+      // entry and never stored the transaction.
       const taken = await queries.query(
         `UPDATE idempotency_keys SET request_hash = $4, transaction_id = $5, created_at = now()
            WHERE issuer = $1 AND subject = $2 AND key = $3 AND transaction_id = $6 RETURNING key`,

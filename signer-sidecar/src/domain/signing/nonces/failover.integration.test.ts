@@ -1,6 +1,6 @@
 /**
- * The moments of a failover that load alone rarely hits, with a real Postgres and a streaming replica. Gateways under load are in
- * e2e/src/signer/failover.integration.test.ts.
+ * Tests failover timings that load alone rarely hits, with a real Postgres and a streaming replica. Gateways under load
+ * are tested in e2e/src/signer/failover.integration.test.ts.
  */
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -31,7 +31,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
   let chain: TestChain;
   let primary: TestPostgres;
   let replica: TestPostgres;
-  /** Between primary and replica, and between gateways and primary. */
+  /** Proxies: `link` between primary and replica, and `endpoint` between gateways and primary. */
   let link: TestEndpoint;
   let endpoint: TestEndpoint;
 
@@ -117,7 +117,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
 
   test.each([
     ['is cancelled', 'pg_cancel_backend'],
-    ['ends with its backend', 'pg_terminate_backend'],
+    ['is terminated with its backend', 'pg_terminate_backend'],
   ])('a commit whose wait for the standby %s is neither acknowledged nor sent', async (_, end) => {
     const [first, second] = [await gateway('one'), await gateway('two')];
     await first.send('0x01');
@@ -145,7 +145,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     expect(await nonces('pending')).toBe(2);
   });
 
-  test('a commit that the gateway stops waiting for is not acknowledged, and is sent once when the standby is gone for good', async () => {
+  test('a commit that times out is not acknowledged, and is sent once after the standby is removed', async () => {
     const only = await gateway('one', { answerMs: 1_000 });
     await only.send('0x01');
     hsm.before = async () => link.silence();
@@ -157,10 +157,10 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     expect(await nonces('pending')).toBe(2);
   });
 
-  test('a commit whose answer is lost is found on the promoted replica', async () => {
+  test('a commit whose response is lost is found on the promoted replica', async () => {
     const only = await gateway('one');
     await only.send('0x01');
-    // The trigger holds the commit until the answer can no longer pass.
+    // The trigger delays the commit until the proxy drops responses.
     await primary.sql(`CREATE TABLE go (); CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
         WHILE NOT EXISTS (SELECT FROM go) LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER hold AFTER INSERT ON transactions INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hold()`);
@@ -199,27 +199,24 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
   test.each([
     { seconds: 30, lost: false },
     { seconds: 120, lost: true },
-  ])(
-    'a gateway that does not return is waited for $seconds s when transactions are lost: $lost',
-    async ({ seconds, lost }) => {
-      const only = await gateway('one');
-      await only.send('0x01');
-      await sees("transactions WHERE status = 'mined'");
-      await primary.sql("INSERT INTO gateways (name, server) SELECT 'gone', server FROM gateways");
-      if (lost) await chain.rpc('anvil_setNonce', [hsm.account.address, '0x2']);
-      await promote();
-      await sees(
-        "gateways WHERE name = 'one' AND server NOT IN (SELECT server FROM gateways WHERE name = 'gone')",
-        replica,
-      );
-      const waited = (time: number) => replica.sql(`UPDATE gateways SET checked_at = now() - interval '${time} s'`);
-      await waited(seconds - 30);
-      expect(await only.ask('0x02')).toBe('database_unavailable');
-      await waited(seconds);
-      await only.send('0x02');
-      expect(await replica.sql('SELECT name FROM gateways')).toEqual([{ name: 'one' }]);
-    },
-  );
+  ])('recovery waits $seconds s for a missing gateway (transactions lost: $lost)', async ({ seconds, lost }) => {
+    const only = await gateway('one');
+    await only.send('0x01');
+    await sees("transactions WHERE status = 'mined'");
+    await primary.sql("INSERT INTO gateways (name, server) SELECT 'gone', server FROM gateways");
+    if (lost) await chain.rpc('anvil_setNonce', [hsm.account.address, '0x2']);
+    await promote();
+    await sees(
+      "gateways WHERE name = 'one' AND server NOT IN (SELECT server FROM gateways WHERE name = 'gone')",
+      replica,
+    );
+    const waited = (time: number) => replica.sql(`UPDATE gateways SET checked_at = now() - interval '${time} s'`);
+    await waited(seconds - 30);
+    expect(await only.ask('0x02')).toBe('database_unavailable');
+    await waited(seconds);
+    await only.send('0x02');
+    expect(await replica.sql('SELECT name FROM gateways')).toEqual([{ name: 'one' }]);
+  });
 
   test.each([
     [
@@ -229,9 +226,9 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
         await primary.sql('SELECT pg_reload_conf()');
       },
     ],
-    ['is silent', async () => endpoint.silence()],
+    ['stops responding', async () => endpoint.silence()],
     ['still accepts writes', async () => undefined],
-  ])('all connections are dropped to a former primary that %s', async (how, demote) => {
+  ])('drops all connections to a former primary that %s', async (how, demote) => {
     const store = await openStore({ answerMs: 3_000 });
     parts.push({ stop: () => store.close() });
     const ports = async (count: number) => {
@@ -244,7 +241,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await replica.sql('SELECT pg_promote()');
     await demote();
     endpoint.target = replica.config.port;
-    // Nothing is wrong with the open connections of a writable server. A new one has to find the new server.
+    // Open connections to a writable server show no fault. Only a new connection finds the new server.
     if (how === 'still accepts writes') await ports(8);
     else await sees("pg_stat_activity WHERE query LIKE '%transaction_read_only%' AND pid <> pg_backend_pid()", replica);
     expect(await ports(4)).toEqual([replica.config.port]);

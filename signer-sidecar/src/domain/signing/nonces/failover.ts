@@ -1,7 +1,8 @@
 /**
- * A replica that is promoted under asynchronous replication lacks the last commits, while the chain has their transactions. A repeated
- * request would then be signed a second time. So each gateway restores what it stored recently, and no gateway gives out a nonce on the
- * new server before all have done so. See docs/adr/0031-recovery-after-a-database-failover.md.
+ * Recovers from a database failover. A replica promoted under asynchronous replication lacks the last commits, while
+ * the chain has their transactions, so a repeated request would be signed twice. Each gateway therefore restores its
+ * recent transactions, and no nonce is allocated on the new server until all have done so. See
+ * docs/adr/0031-recovery-after-a-database-failover.md.
  */
 import type { Logger } from 'pino';
 import { askInParts } from '../../../adapters/geth/receipts.ts';
@@ -24,8 +25,9 @@ import { type RecentBatch, RecentTransactions } from './recent.ts';
 const CHECK_MS = 1_000;
 const RESTORE_AT_ONCE = 50;
 /**
- * How long a gateway that has not checked the new server is waited for. It may need 20 seconds to notice a silent server, and then a DNS
- * cache may have to expire. The longer wait applies when the chain shows that transactions were lost.
+ * Time to wait for a gateway that has not checked the new server. It may need 20 seconds to notice an unresponsive
+ * server, and then a DNS cache may have to expire. The longer wait applies when the chain shows that transactions were
+ * lost.
  */
 const WAIT_SECONDS = { nothingLost: 30, lost: 120 };
 
@@ -69,7 +71,7 @@ export class FailoverRecovery {
     turn();
   }
 
-  /** After this, other gateways do not wait for this one. */
+  /** Stops checking and deregisters this gateway, so that the others do not wait for it. */
   async stop(): Promise<void> {
     const { store, audit } = this.#parts;
     this.#stopped = true;
@@ -139,7 +141,7 @@ export class FailoverRecovery {
     for (let at = 0; at < lost.length; at += RESTORE_AT_ONCE) {
       const part = lost.slice(at, at + RESTORE_AT_ONCE);
       const atNode = await this.#atNode(part.map(({ row }) => row));
-      // An unconfirmed one is at a node only if another gateway read it from the former primary and sent it.
+      // An unconfirmed transaction is at a node only if another gateway read it from the former primary and sent it.
       const wanted = part.filter(({ row, confirmed }) => confirmed || atNode?.has(row) !== false);
       for (const address of new Set(wanted.map(({ row }) => row.address))) {
         await store.transaction(async (queries) => {
@@ -153,7 +155,7 @@ export class FailoverRecovery {
     if (restored > 0) log.error({ count: restored }, 'restored transactions that the database lost in a failover');
   }
 
-  /** @returns undefined when no node answers */
+  /** @returns the rows whose transactions a node has, or undefined if no node responds */
   async #atNode(rows: NewTransaction[]): Promise<Set<NewTransaction> | undefined> {
     const calls = rows.map(({ hash }) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
     const answers = await askInParts(this.#parts.chain, calls).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** What an account has, less what is on its way, as nodes see it that are not at the same block. */
+/** Tests the available balance, net of pending transactions, against nodes at different blocks. */
 import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => store.close());
 
-/** A node that has seen so many transactions of the account, which had 100 of everything before. */
+/** A node that reports this transaction count and balance for the account. */
 const nodeAt = (transactions: number, balance: number): ChainClient => ({
   call: async (method) => {
     if (method === 'eth_getTransactionCount') return `0x${transactions.toString(16)}`;
@@ -32,7 +32,7 @@ const nodeAt = (transactions: number, balance: number): ChainClient => ({
   batch: async () => [],
 });
 
-test('what another node has mined already is still on its way for one that is a block behind', async () => {
+test('counts a mined transaction as pending for a node that is a block behind', async () => {
   const id = randomUUID();
   const funds = new Funds(store, address);
   funds.take(id, { native: 10n, token: { address: token, amount: 60n } });
@@ -56,7 +56,7 @@ test('what another node has mined already is still on its way for one that is a 
   });
   await behind.check(nodeAt(0, 100), wanted(40n));
   await expect(behind.check(nodeAt(0, 100), { native: 91n })).rejects.toMatchObject({ data: { pending: '10' } });
-  // the balance of a node that has the block contains it: it does not count twice
+  // A node with the block already includes the amount in its balance, so it must not count twice.
   await new Funds(store, address).check(nodeAt(1, 40), wanted(40n));
 });
 

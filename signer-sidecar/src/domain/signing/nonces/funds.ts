@@ -1,6 +1,6 @@
 /**
- * What an account has, less what is on its way. Read while the account's lock is held: nobody signs for it in between. The
- * chain's part is that of one block, and of our transactions only those count that are not in it or in one before.
+ * Computes an account's balance net of its pending transactions, under the account's lock so that nothing is signed
+ * meanwhile. The balance is read at one block, and only transactions after that block are subtracted.
  */
 
 import { balanceOf } from '../../../adapters/geth/erc20.ts';
@@ -8,20 +8,20 @@ import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
 import { insufficientFunds, upstreamUnavailable } from '../../../base/errors.ts';
 
-/** What a transaction takes from its account at most. */
+/** The most that a transaction can take from its account. */
 export interface Outflow {
-  /** Value and fees, wei. */
+  /** Value plus fees, in wei. */
   native: bigint;
   token?: { address: string; amount: bigint } | undefined;
 }
 
-/** A transaction is made with this account's lock held; the chain must not keep it for long. */
+/** Timeout of node calls, which run while the account's lock is held. */
 const ASK_TIMEOUT_MS = 5_000;
 
 interface Head {
-  /** Quantity. */
+  /** Block number as a hex quantity. */
   block: string;
-  /** Nonces below are in this block or before. */
+  /** The account's transaction count at that block. */
   nonce: number;
 }
 
@@ -38,18 +38,18 @@ export class Funds {
     this.#address = address;
   }
 
-  /** Remembers what a transaction takes; those behind it find that much less. @param id of the transaction */
+  /** Reserves a transaction's outflow, reducing the funds for later ones. @param id the transaction's id */
   take(id: string, outflow: Outflow): void {
     if (outflow.native > 0n || (outflow.token?.amount ?? 0n) > 0n) this.#pending.set(id, outflow);
   }
 
-  /** @throws RpcError when it is more than there is; when the node does not answer */
+  /** @throws RpcError if funds are insufficient or the node does not respond */
   async check(chain: ChainClient, { native, token }: Outflow): Promise<void> {
     if (native > 0n) await this.#enough(chain, '', native);
     if (token !== undefined) await this.#enough(chain, token.address, token.amount);
   }
 
-  /** @param token empty for the chain's own coin */
+  /** @param token empty for the native coin */
   async #enough(chain: ChainClient, token: string, wanted: bigint): Promise<void> {
     const balance = await this.#balance(chain, token);
     const open = await this.#sent(chain);
@@ -87,7 +87,10 @@ export class Funds {
     return this.#head;
   }
 
-  /** What our transactions after that block take, by token. Some may be mined already: another sidecar's node is ahead. */
+  /**
+   * Sums the outflows of stored transactions after the head block, by token. Some may be marked as mined, because
+   * another gateway's node can be ahead.
+   */
   #sent(chain: ChainClient): Promise<Map<string, bigint>> {
     this.#open ??= this.#readSent(chain);
     return this.#open;
@@ -109,7 +112,7 @@ export class Funds {
     return sums;
   }
 
-  /** Stores what the signed transactions take; forgets what has been mined long since. */
+  /** Stores the outflows of the signed transactions, and deletes those mined long ago. */
   async save(signed: ReadonlyMap<string, number>): Promise<void> {
     const rows = [...this.#pending].flatMap(([id, outflow]) => {
       const nonce = signed.get(id);
@@ -132,7 +135,7 @@ export class Funds {
     );
     const head = await this.#head?.catch(() => undefined);
     if (head === undefined) return;
-    // Bounded: sends over JSON-RPC add rows and remove none, and the account is locked meanwhile.
+    // Limit the deletion: JSON-RPC sends add rows without removing any, and the account is locked meanwhile.
     await this.#queries.query(
       `DELETE FROM transaction_amounts WHERE transaction_id = ANY (ARRAY(
          SELECT transaction_id FROM transaction_amounts WHERE address = $1 AND nonce < $2 ORDER BY nonce LIMIT ${FORGET_AT_ONCE}))`,
@@ -141,7 +144,7 @@ export class Funds {
   }
 }
 
-/** A chain that goes back a little finds them again. */
+/** Number of mined nonces whose outflows are kept, in case the chain is rolled back a little. */
 const KEPT_NONCES = 1_000;
 const FORGET_AT_ONCE = 1_000;
 

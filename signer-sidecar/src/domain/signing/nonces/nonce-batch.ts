@@ -1,4 +1,4 @@
-/** What becomes of requests that go together into one database transaction, and which nonce each gets. */
+/** Assigns nonces to, and signs, the requests that share one database transaction. */
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
 import { readPrivateSend } from '../../../adapters/store/transactions.ts';
@@ -10,16 +10,16 @@ import type { Admission, LockedAccount } from './locked.ts';
 export interface NonceRequest {
   issuer: string;
   subject: string;
-  /** sha256 of what was asked for, so that a key's second use can be compared. */
+  /** SHA-256 of the request, for comparison when its idempotency key is reused. */
   requestHash: string;
   idempotencyKey?: string | undefined;
-  /** The client gave a nonce: it must be the next one. */
+  /** An explicit nonce from the client. It must be the account's next nonce. */
   nonce?: number | undefined;
-  /** Of a private transaction: stored with it, since it is sent again with it. */
+  /** Arguments of a private transaction. They are stored, because resending needs them. */
   privateSend?: PrivateSend | undefined;
-  /** Asked under the account's lock, before `prepare`; a refusal fails this request alone. */
+  /** Called under the account's lock, before `prepare`. A refusal fails only this request. */
   admit?: Admission | undefined;
-  /** @param rules that `admit` named */
+  /** @param rules the rules returned by `admit` */
   prepare(nonce: number, rules: readonly string[]): PreparedTransaction | Promise<PreparedTransaction>;
 }
 
@@ -35,11 +35,11 @@ export interface StoredTransaction {
   raw: string;
   hash: string;
   privateSend?: PrivateSend | undefined;
-  /** False: an earlier request with the same idempotency key made it. */
+  /** False if an earlier request with the same idempotency key created the transaction. */
   fresh: boolean;
 }
 
-/** A request in line. */
+/** A queued request. */
 export interface Waiting {
   id: string;
   acceptedAt: string;
@@ -48,7 +48,7 @@ export interface Waiting {
   reject(error: unknown): void;
 }
 
-/** What one database transaction decided for each request. */
+/** The result of a batch for one request. */
 export type Decision = { stored: StoredTransaction } | { error: unknown };
 
 interface AtNonce<Transaction> {
@@ -57,7 +57,10 @@ interface AtNonce<Transaction> {
   transaction: Transaction;
 }
 
-/** Gives rising nonces to those who ask for none, or for the one that is next; a wrong nonce fails alone, and so does a refusal. */
+/**
+ * Assigns consecutive nonces and prepares the transactions. A wrong explicit nonce or a refusal fails only its own
+ * request.
+ */
 export async function prepareInOrder(
   fresh: Waiting[],
   first: number,
@@ -76,20 +79,20 @@ export async function prepareInOrder(
       const rules = (await waiting.request.admit?.(account, waiting.id, nonce)) ?? [];
       prepared.push({ waiting, nonce, transaction: await waiting.request.prepare(nonce, rules) });
     } catch (error) {
-      if (!(error instanceof RpcError)) throw error; // the database transaction is broken: nobody's request can go on
+      if (!(error instanceof RpcError)) throw error; // the database transaction is broken, so the whole batch fails
       decisions.set(waiting, { error });
     }
   }
   return prepared;
 }
 
-/** So long a device is silent at least before it is taken to hang, milliseconds; and before it has shown what it needs. */
+/** Minimum time without a signature before the HSM counts as hung, and the initial limit before any measurement. */
 const SILENCE_MS = 250;
 const FIRST_SILENCE_MS = 1_000;
-/** What hangs is silent for so many times as long as the device usually is. */
+/** The hang limit as a multiple of the usual gap between signatures. */
 const SILENCE_TIMES = 4;
 
-/** How long an HSM is silent while it signs: one that is slow must not be asked for each signature twice. */
+/** Adapts the hang limit to the HSM's speed, so that a slow HSM does not get every signing request twice. */
 export class Silence {
   #usualMs = FIRST_SILENCE_MS / SILENCE_TIMES;
 
@@ -97,15 +100,15 @@ export class Silence {
     return Math.max(SILENCE_MS, this.#usualMs * SILENCE_TIMES);
   }
 
-  /** @param longestMs before a signature of a batch that the device made when it was asked once */
+  /** @param longestMs the longest gap between a batch's signatures, not counting retries */
   learn(longestMs: number): void {
     this.#usualMs = Math.max(longestMs, this.#usualMs * 0.8);
   }
 }
 
 /**
- * Asks for all signatures at once, and once more for those that hang: the account is locked until the last one is there, and nobody of
- * all its users can wait for a deadline.
+ * Requests all signatures concurrently, and retries those that hang once. The account stays locked until the last one
+ * finishes, so waiting for a deadline would block all its users.
  */
 async function signAll(
   transactions: readonly PreparedTransaction[],
@@ -136,7 +139,7 @@ async function signAll(
   return results;
 }
 
-/** Signs all at once. When the HSM fails at one, those behind it fail with it: they would leave a gap. */
+/** Signs concurrently. If one signature fails, all later ones fail too, because they would leave a nonce gap. */
 export async function signInOrder(
   prepared: AtNonce<PreparedTransaction>[],
   decisions: Map<Waiting, Decision>,
@@ -166,7 +169,7 @@ function wrongNonce(given: number | undefined, next: number): RpcError | undefin
   );
 }
 
-/** What a request gets that came before with the same idempotency key, in this batch or an earlier one. */
+/** Returns the result for a request whose idempotency key was already used, in this batch or an earlier one. */
 export async function repeated(
   queries: Queries,
   id: string,
@@ -187,7 +190,7 @@ export async function repeated(
   return { stored: { id, nonce: Number(row.nonce), raw: row.raw, hash: row.hash, privateSend, fresh: false } };
 }
 
-/** What was stored of a batch whose COMMIT was not answered. */
+/** Finds which requests were stored after a COMMIT that got no response. */
 export async function lookUp(queries: Queries, batch: Waiting[], cause: unknown): Promise<Map<Waiting, Decision>> {
   const rows = await queries.query<{ id: string; nonce: string | number; raw: string; hash: string; status: string }>(
     'SELECT id, nonce, raw, hash, status FROM transactions WHERE id = ANY($1::uuid[])',

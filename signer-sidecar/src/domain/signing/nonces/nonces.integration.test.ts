@@ -80,7 +80,7 @@ async function nonces(store: Store, hsm: MemoryHsm): Promise<number[]> {
 
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, index) => first + index);
 
-/** Every chain of a node: no gap, each entry names the one before. */
+/** Asserts that each of a node's audit chains has no gap and that each entry links to the previous one. */
 async function expectAuditHolds(store: Store, node: string): Promise<void> {
   const rows = await store.query<{ writer: string; sequence: string; previous: string; hash: string; entry: string }>(
     'SELECT writer, sequence, previous, hash, entry FROM audit WHERE writer LIKE $1 ORDER BY writer, sequence',
@@ -102,7 +102,7 @@ const newHsm = () => {
   return new MemoryHsm(seed);
 };
 
-/** The same behaviour on both databases. */
+/** Tests that run against both databases. */
 function behaviour(open: () => Store): void {
   let store: Store;
   const chain = new CountingChain();
@@ -113,7 +113,7 @@ function behaviour(open: () => Store): void {
   afterAll(() => store.close());
   const allocator = (at: Store = store, node = 'n1') => allocatorAt(at, chain, node);
 
-  test('nonces follow each other; what is stored is what was signed', async () => {
+  test('assigns consecutive nonces and stores the signed transactions', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -129,7 +129,7 @@ function behaviour(open: () => Store): void {
   });
 
   test.each(['nonce', 'audit'])(
-    'a request that ends after the %s step releases the lock and the nonce',
+    'a request that is aborted after the %s step releases the lock and the nonce',
     async (step) => {
       const hsm = newHsm();
       await bound(store, hsm);
@@ -164,7 +164,7 @@ function behaviour(open: () => Store): void {
     expect(await nonces(store, hsm)).toEqual(upTo(40 - failed.length));
   });
 
-  test('signatures that hang are asked for once more: they do not hold the account until their deadline', async () => {
+  test('retries hung signatures instead of holding the account until their deadline', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -180,7 +180,7 @@ function behaviour(open: () => Store): void {
     expect(digests.slice(20)).toEqual([digests[2], digests[12]]);
   });
 
-  test('a device that is slow, one signature after the other, is asked for each once', async () => {
+  test('does not retry signatures on a slow, sequential device', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -195,7 +195,7 @@ function behaviour(open: () => Store): void {
     expect(asked).toBe(5);
   });
 
-  test('seeded from the chain, and moved on when somebody else used the account', async () => {
+  test('seeds the nonce from the chain and skips nonces used by another sender', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     chain.count = 7;
@@ -214,7 +214,7 @@ function behaviour(open: () => Store): void {
     expect(foreign).toEqual([12]);
   });
 
-  test("a client's nonce must be the next one", async () => {
+  test('accepts an explicit nonce only if it is the next one', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -233,7 +233,7 @@ function behaviour(open: () => Store): void {
     expect(await nonces(store, hsm)).toEqual([0, 1, 2]);
   });
 
-  test('the same idempotency key is one transaction; with another request it is an error; another user has his own', async () => {
+  test('deduplicates by idempotency key per user, and refuses the key for a different request', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -262,7 +262,7 @@ function behaviour(open: () => Store): void {
     expect((await again()).fresh).toBe(true);
   });
 
-  test('a signature whose nonce is not committed has its entry, and its idempotency key can be used again', async () => {
+  test('keeps the audit entry and frees the idempotency key when the commit fails after signing', async () => {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
@@ -311,7 +311,7 @@ function behaviour(open: () => Store): void {
   });
 }
 
-describe('embedded', () => behaviour(() => new EmbeddedStore('memory://', log)));
+describe('the embedded database', () => behaviour(() => new EmbeddedStore('memory://', log)));
 
 describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
   let postgres: TestPostgres;
@@ -321,9 +321,9 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
   afterAll(() => postgres.stop());
 
   const open = () => new PostgresStore(postgres.config, log, { checkMs: 100 });
-  describe('one sidecar', () => behaviour(open));
+  describe('one gateway', () => behaviour(open));
 
-  test('8 users at 2 sidecars: contiguous nonces, each hash once', async () => {
+  test('8 users at 2 gateways get contiguous nonces and distinct hashes', async () => {
     const hsm = newHsm();
     const stores = [open(), open()];
     for (const store of stores) await bound(store, hsm);
@@ -348,7 +348,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await Promise.all(stores.map((store) => store.close()));
   });
 
-  test('entries are committed also when all other connections are in transactions that wait for that', async () => {
+  test('commits audit entries while all main connections are in transactions that wait for them', async () => {
     const store = new PostgresStore(postgres.config, log, { checkMs: 1e6, connections: 2 });
     const hsms = upTo(4).map(newHsm);
     for (const hsm of hsms) await bound(store, hsm);
@@ -360,7 +360,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await store.close();
   });
 
-  test("a COMMIT that is not answered and comes to its end later is waited for, the account's very first, too", async () => {
+  test("waits for an unconfirmed COMMIT that completes late, also for an account's first transaction", async () => {
     const hsm = newHsm();
     const store = open();
     await bound(store, hsm);
@@ -394,7 +394,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await store.close();
   });
 
-  test('the server dies in the middle: clear errors, then on without gap or double', async () => {
+  test('returns retryable errors during a server crash, then continues without a gap or duplicate', async () => {
     const hsm = newHsm();
     const store = open();
     await bound(store, hsm);
@@ -428,7 +428,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await store.close();
   });
 
-  test('a server whose certificate is of another CA is not used', async () => {
+  test('refuses a server certificate from another CA', async () => {
     const pki = await TestPki.create();
     const caFile = pki.file('organization-ca.crt');
     const wrong = new PostgresStore({ ...postgres.config, caFile }, log, { checkMs: 50 });
@@ -439,7 +439,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     pki.remove();
   });
 
-  test('a server whose certificate names another host is not used; certificate files are read at each connection', async () => {
+  test('refuses a server certificate for another host, and rereads certificate files for each connection', async () => {
     const wrong = new PostgresStore({ ...postgres.config, host: '127.0.0.1' }, log, { checkMs: 50 });
     while (wrong.lastError() === undefined) await sleep(10);
     expect(wrong.ready()).toBe(false);

@@ -1,8 +1,8 @@
 /**
- * Gives out nonces. One database transaction takes the account's row lock, has the audit entries committed apart from itself, signs, stores
- * the signed bytes and moves the nonce on; so a nonce is used up exactly when a transaction that uses it is stored, whatever crashes, and no
- * signature is without an entry. Requests that wait while one such transaction runs go together into the next: one lock and two commits for
- * up to 64 signatures.
+ * Allocates nonces. One database transaction locks the account's row, commits the audit entries separately, signs,
+ * stores the signed bytes and advances the nonce. Whatever crashes, a nonce is thus used exactly when its transaction
+ * is stored, and every signature has an audit entry. Requests that queue meanwhile form the next batch: one lock and
+ * two commits for up to 64 signatures.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -52,7 +52,7 @@ interface Queue {
 }
 
 interface Lock {
-  /** The next nonce by the database, and the lowest that the chain leaves free. */
+  /** The next nonce according to the database, and the lowest unused nonce on the chain. */
   readonly next: number;
   readonly floor: number;
   readonly server: string;
@@ -61,7 +61,7 @@ interface Lock {
 interface Decided extends Lock {
   readonly decisions: Map<Waiting, Decision>;
   readonly rows: NewTransaction[];
-  /** Nonces that the chain has used and the database does not know. */
+  /** Number of nonces used on the chain but unknown to the database. */
   readonly foreign: number;
 }
 
@@ -76,7 +76,7 @@ export class NonceAllocator {
   readonly #queues = new Map<string, Queue>();
 
   /**
-   * @param onForeign told of nonces that the chain has used and this database does not know
+   * @param onForeign called with the number of nonces used on the chain but unknown to the database
    * @param recovery absent for the embedded database, which has no failover
    */
   constructor(
@@ -97,8 +97,8 @@ export class NonceAllocator {
 
   /**
    * Signs with the account's next nonce and stores the result.
-   * @returns after COMMIT; in the order of nonces
-   * @throws RpcError with nothing stored, except outcome_unknown
+   * @returns after COMMIT, in nonce order
+   * @throws RpcError. Nothing was stored, unless the reason is `outcome_unknown`.
    */
   allocate(address: string, request: NonceRequest): Promise<StoredTransaction> {
     const queue = this.#queue(address);
@@ -121,7 +121,7 @@ export class NonceAllocator {
     return Math.max(Number(row?.next ?? 0), await chainNonce(this.#chain, address));
   }
 
-  /** Forgets what the node said: somebody else used a nonce of this account. */
+  /** Drops the cached chain nonce after another sender has used the account. */
   forgetFloor(address: string): void {
     this.#queue(address).floor = undefined;
   }
@@ -147,7 +147,7 @@ export class NonceAllocator {
     queue.running = false;
   }
 
-  /** No nonce below this is free, says the node. */
+  /** Returns the lowest unused nonce according to the node, cached briefly. */
   #floor(address: string, queue: Queue): Promise<number> {
     const now = performance.now();
     if (queue.floor === undefined || now - queue.floor.at > FLOOR_TTL_MS) {
@@ -258,8 +258,8 @@ export class NonceAllocator {
   }
 
   /**
-   * The row lock is the witness: once we hold it, the transaction whose COMMIT was not answered has ended one way or the
-   * other, and its rows are there or not.
+   * Determines the outcome of an unconfirmed COMMIT. Once the row lock is acquired again, that transaction has
+   * committed or rolled back, so its rows show the outcome.
    */
   async #afterUnknownCommit(
     address: string,
@@ -284,7 +284,7 @@ export class NonceAllocator {
   }
 }
 
-/** The lowest nonce that the chain and the node's pool leave free. */
+/** Returns the lowest nonce that is unused on the chain and in the node's pool. */
 export async function chainNonce(chain: ChainClient, address: string): Promise<number> {
   const [pending, latest] = await Promise.all([
     chain.call('eth_getTransactionCount', [address, 'pending']),

@@ -5,11 +5,11 @@ import { RecentTransactions } from './recent.ts';
 const MIB = 1024 * 1024;
 
 test.each([
-  ['all within the limits', [0, 1_000, 600_000], 100, [0, 1, 2]],
-  ['none older than ten minutes', [0, 1_000, 600_001], 100, [1, 2]],
+  ['all batches within the limits', [0, 1_000, 600_000], 100, [0, 1, 2]],
+  ['no batch older than ten minutes', [0, 1_000, 600_001], 100, [1, 2]],
   ['no more than 16 MiB', [0, 1, 2], 6 * MIB, [1, 2]],
-  ['the newest, however large', [0, 1, 2], 17 * MIB, [2]],
-])('of the recent batches it keeps %s', (_, times, bytes, kept) => {
+  ['the newest batch of any size', [0, 1, 2], 17 * MIB, [2]],
+])('keeps %s', (_, times, bytes, kept) => {
   const recent = new RecentTransactions();
   for (const [nonce, at] of times.entries()) {
     const rows = [{ nonce, raw: 'x'.repeat(bytes) } as NewTransaction];

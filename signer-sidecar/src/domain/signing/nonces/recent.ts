@@ -1,18 +1,18 @@
-/** The transactions that this gateway stored last, in case a failover loses them. Memory only. */
+/** An in-memory copy of this gateway's latest transactions, in case a failover loses them. */
 import type { NewTransaction } from '../../../adapters/store/transactions.ts';
 
-/** What one database transaction stored. */
+/** The rows that one database transaction stored. */
 export interface RecentBatch {
   readonly rows: readonly NewTransaction[];
-  /** False: COMMIT was not answered, so this gateway has not sent them. */
+  /** False if COMMIT got no response, in which case this gateway has not sent the transactions. */
   confirmed: boolean;
-  /** The database server that has them, or was last found not to need them. */
+  /** The database server that has the rows, or was last found not to need them. */
   server: string;
 }
 
 const KEEP_MS = 600_000;
 const KEEP_BYTES = 16 * 1024 * 1024;
-/** Of a row, beside its signed bytes. */
+/** Estimated size of a row, not counting its signed bytes. */
 const ROW_BYTES = 512;
 
 export class RecentTransactions {
@@ -31,7 +31,7 @@ export class RecentTransactions {
     this.#bytes += bytes;
   }
 
-  /** Those that were stored on another server, oldest first. */
+  /** Lists the batches that were stored on another server, oldest first. */
   notOn(server: string): RecentBatch[] {
     return [...this.#kept.keys()].filter((batch) => batch.server !== server);
   }

@@ -1,4 +1,4 @@
-/** What is decided about a transaction while its account is locked: sums of the day, and, for transfers, funds. */
+/** Checks a transaction under its account's lock: daily limits and, for transfers, funds. */
 
 import { transferredAmount } from '../../../adapters/geth/erc20.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -12,8 +12,9 @@ import { costOf } from './prepare.ts';
 import type { Prepared } from './simulate.ts';
 
 /**
- * @param checkFunds refuses what the account does not have; else the chain does, when it gets there
- * @returns `admit`, and the body that it admitted last: with headroom where that is needed, unless a limit allows only the estimate
+ * @param checkFunds refuses a transaction with insufficient funds, which is otherwise left to the node
+ * @returns `admit`, and the body that it last admitted. That body has gas headroom where needed, unless a limit allows
+ * only the estimate.
  */
 export function admission(
   context: SignerContext,
@@ -43,7 +44,7 @@ export function admission(
   return { admit, admitted: () => admitted };
 }
 
-/** What a transaction takes from its account at most. */
+/** Returns the most that a transaction can take from its account. */
 export function outflowOf(body: TransactionBody): Outflow {
   const native = costOf(body);
   const amount = body.to === undefined ? undefined : transferredAmount(body.data);

@@ -1,4 +1,4 @@
-/** Checkpoints on the chain, the service token's signature under them, and entries of refusals; on a real database. */
+/** Tests checkpoint anchors, service token signatures and audit entries of refusals, on a real database. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -58,7 +58,7 @@ beforeEach(() => {
 });
 
 let seed = 40;
-/** A sidecar with two accounts of its own, of which the second is retired. */
+/** Starts a signer with two accounts, of which the second is retired. */
 async function sidecar(changes: Partial<SignerParts> = {}, config: object = {}) {
   seed += 1;
   const hsm = new MemoryHsm(seed);
@@ -94,7 +94,7 @@ const entries = async () => {
   return rows.map(({ entry }) => JSON.parse(entry));
 };
 
-test('data of an anchor can be read again, and nobody else can anchor for us', () => {
+test('parses anchor data and ignores anchors from other senders', () => {
   const anchor = { number: 4_711, hash: 'ab'.repeat(32) };
   const input = anchorData(anchor);
   expect(parseAnchor(input)).toEqual(anchor);
@@ -105,7 +105,7 @@ test('data of an anchor can be read again, and nobody else can anchor for us', (
   expect(findAnchors(answers, new Set([from.toLowerCase()]))).toEqual([anchor]);
 });
 
-test('an anchor finds an end that was cut off, and a checkpoint that was made anew', async () => {
+test('an anchor exposes a truncated log and a rewritten checkpoint', async () => {
   const kept = new TestLog();
   const other = new TestLog();
   for (let index = 0; index < 3; index++) {
@@ -132,7 +132,7 @@ test('an anchor finds an end that was cut off, and a checkpoint that was made an
   expect(await verifyAudit(kept.lines.slice(2), { publicKey, anchors, since })).toMatchObject({ ok: true, anchors: 1 });
 });
 
-test('the last checkpoint is anchored on schedule, by the account, with an entry of its own, while it can sign', async () => {
+test('anchors the last checkpoint on schedule, with an audit entry, once the account can sign', async () => {
   let open = false;
   const config = { anchor: { everySeconds: 3_600 } };
   const { hsm, signer, ask } = await sidecar({ anchorLookMs: 20 }, config);
@@ -140,11 +140,11 @@ test('the last checkpoint is anchored on schedule, by the account, with an entry
   (hsm as { idle?: () => boolean }).idle = () => !open;
   await ask('personal_sign', ['0x68656c6c6f', hsm.account.address]);
   await new Promise((resolve) => setTimeout(resolve, 150));
-  expect(sent).toEqual([]); // nobody's session is open
+  expect(sent).toEqual([]); // no session is open
   open = true;
   await vi.waitFor(() => expect(sent).toHaveLength(1), 30_000);
   await new Promise((resolve) => setTimeout(resolve, 150));
-  expect(sent).toHaveLength(1); // not again within the hour, whatever else was signed
+  expect(sent).toHaveLength(1); // no second anchor within the hour
   await signer.stop();
 
   const transaction = Transaction.from(sent[0]!);
@@ -165,7 +165,7 @@ test('the last checkpoint is anchored on schedule, by the account, with an entry
   expect(row!.transaction_hash).toBe(transaction.hash);
 });
 
-test('a chain takes the anchor into a block, where it is found and finds its checkpoint', async () => {
+test('a mined anchor is found on the chain and matches its checkpoint', async () => {
   const evm = await TestChain.start('istanbul');
   const upstream = new Upstream(evm.url);
   const own = new EmbeddedStore('memory://', log);
@@ -190,7 +190,7 @@ test('a chain takes the anchor into a block, where it is found and finds its che
   }
 });
 
-test('the service token signs checkpoints in a process of its own; no account key does', async () => {
+test("signs checkpoints with the service token's key and not with an account key", async () => {
   const token = await makeTestToken();
   const pinFile = join(directory, 'service-pin');
   writeFileSync(pinFile, 'service-4711');
@@ -220,7 +220,7 @@ test('the service token signs checkpoints in a process of its own; no account ke
   }
 });
 
-test('an account that is retired, or not ours, signs nothing; the refusal has an entry', async () => {
+test('refuses a retired or unknown account and audits the refusal', async () => {
   const { retired, hsm, signer, ask } = await sidecar();
   expect(await ask('eth_accounts', [])).toEqual([hsm.account.address]);
   const stranger = `0x${'99'.repeat(20)}`;
@@ -243,7 +243,7 @@ test('an account that is retired, or not ours, signs nothing; the refusal has an
   expect(hsm.signed).toBe((await store.query(byAccount, [hsm.account.address])).length);
 });
 
-test('who has no session has an entry; a flood of refusals does not fill the database, and the next entry says so', async () => {
+test('audits refusals without a session, rate-limits those entries and counts the omitted ones', async () => {
   const authorizers = [
     {
       authorize(): string[] {
@@ -263,7 +263,7 @@ test('who has no session has an entry; a flood of refusals does not fill the dat
   const told = added.map(({ verdict }) => Number(/^(\d+) refusals before/.exec(verdict.rules.at(-1))?.[1] ?? 0));
   const leftOut = told.reduce((sum, count) => sum + count, signer.context.refusals.leftOut);
   expect(added.length + leftOut).toBe(500);
-  // a malformed request is nobody's attempt at anything
+  // A malformed request is not a signing attempt.
   await expect(ask('personal_sign', ['zz'])).rejects.toMatchObject({ code: -32602 });
   await signer.stop();
 });

@@ -1,7 +1,6 @@
 /**
- * Anchors checkpoints: now and then a transaction of an account carries the last checkpoint's hash to the chain, where
- * nobody can take it back, whoever has the database. The account signs only while a user's session is open, so an anchor
- * waits for one.
+ * Anchors audit checkpoints: periodically sends a transaction with the latest checkpoint's hash, which even the
+ * database's owner cannot remove. The account signs only while a user's session is open, so an anchor waits for one.
  */
 
 import { type Anchor, anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
@@ -15,15 +14,15 @@ import type { SignerContext } from './context.ts';
 import type { TransactionRequest } from './fields.ts';
 import { prepareFor } from './request.ts';
 
-/** A transfer of nothing, and at most 40 for each of 72 bytes of data (EIP-7623; less where that is not in force). */
+/** Gas of a zero-value transfer plus 72 bytes of data at up to 40 each (EIP-7623; less where that is not in force). */
 const GAS = 21_000n + 40n * 72n;
 
 export interface AnchorOptions {
-  /** Pays and signs. */
+  /** The account that signs and pays for anchors. */
   account: Account;
-  /** From one anchor to the next, if there is a new checkpoint. */
+  /** Interval between anchors. An anchor is sent only if there is a new checkpoint. */
   everySeconds: number;
-  /** Between two looks, milliseconds. */
+  /** Poll interval, in milliseconds. */
   lookMs: number;
 }
 
@@ -59,14 +58,14 @@ export class Anchorer {
     await this.#running;
   }
 
-  /** One look; sends a transaction when one is due and the account can sign. */
+  /** Sends an anchor if one is due and the account can sign. */
   async look(): Promise<(Anchor & { transaction: string }) | undefined> {
     const { hsm, store, log } = this.#context;
     if (!hsm.ready()) return undefined;
     const anchor = await claim(store, this.#options);
     if (anchor === undefined) return undefined;
     const stored = await this.#send(anchor).catch(async (error: unknown) => {
-      // the next look tries again, rather than the next hour
+      // Release the claim, so that the next poll retries instead of waiting a whole interval.
       const sql = 'DELETE FROM audit_anchors WHERE number = $1 AND transaction_hash IS NULL';
       await store.query(sql, [anchor.number]).catch(() => undefined);
       throw error;
@@ -94,13 +93,13 @@ export class Anchorer {
         };
       },
     });
-    // what the node does not take now is brought to its end with all other transactions
+    // If the node does not accept it now, the repair loop resends it like any other transaction.
     await sender.send(account.address, stored);
     return stored;
   }
 }
 
-/** The last checkpoint, if it is this sidecar's turn to anchor it: of all that look at once, one gets it. */
+/** Claims the latest checkpoint if an anchor is due. Only one of several concurrent gateways gets it. */
 async function claim(store: Store, { account, everySeconds }: AnchorOptions): Promise<Anchor | undefined> {
   const [row] = await store.query<{ number: string | number; hash: string }>(
     `INSERT INTO audit_anchors (number, address)

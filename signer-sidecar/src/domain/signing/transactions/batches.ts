@@ -1,13 +1,14 @@
-/** How many raw transactions go into one request. */
+/** Splits raw transactions into batches by size. */
 
 /**
- * Characters of hex. GoQuorum takes requests of 5 MiB, and so do doors unless they are told otherwise; what is around the
- * transactions is little.
+ * Batch limit in hex characters. GoQuorum accepts requests of 5 MiB, as do gateways by default, and the JSON overhead
+ * is small.
  */
 const MAX_LENGTH = 2_000_000;
 
 /**
- * Cuts raw transactions (0x and hex) into requests that nodes take, in the same order. One that is longer by itself is alone.
+ * Splits raw transactions (hex with 0x) into batches that nodes accept, in order. An oversized transaction gets its own
+ * batch.
  */
 export function inBatches(rawTransactions: readonly string[]): string[][] {
   const batches: string[][] = [];

@@ -1,10 +1,10 @@
-/** What the chain says about fees and size right now, asked at most once a second however many transactions there are. */
+/** Caches the chain's current fees and gas limit, so that the node is queried at most once a second. */
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 
 export interface ChainFacts {
-  /** What eth_gasPrice suggests; 0 where the chain demands it. */
+  /** The result of eth_gasPrice, which is 0 on a chain that requires free gas. */
   gasPrice: bigint;
-  /** Of the last block; absent on chains without EIP-1559. */
+  /** The latest block's base fee. Absent on chains without EIP-1559. */
   baseFee?: bigint;
   blockGasLimit: bigint;
 }

@@ -1,4 +1,7 @@
-/** ethers, viem and web3.js as users install them, against a real door: HTTPS, tokens, sessions, a key in SoftHSM, a real EVM. */
+/**
+ * Tests unmodified ethers, viem and web3.js against a real gateway: HTTPS, tokens, sessions, a key in SoftHSM and a
+ * real EVM.
+ */
 import { readFileSync, rmSync } from 'node:fs';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import {
@@ -55,7 +58,7 @@ const authorities = getCACertificates('default');
 beforeAll(async () => {
   [pki, issuer, hsmToken] = await Promise.all([TestPki.create(), makeIssuer(), makeTestToken()]);
   token = issuer.token;
-  // as NODE_EXTRA_CA_CERTS does it for a program of a user
+  // Equivalent to NODE_EXTRA_CA_CERTS in a user's program.
   setDefaultCACertificates([...authorities, pki.organization.certificatePem]);
 });
 afterAll(() => {
@@ -96,7 +99,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     'quorum-session': user.session,
   });
   const expectedType = hardfork === 'london' ? 2 : 0;
-  /** Signed by the account, and not sent. */
+  /** Asserts that the transaction is signed by the account and was not sent. */
   const expectSigned = async (raw: string) => {
     expect(Transaction.from(raw)).toMatchObject({ nonce: 100, from: address, chainId: BigInt(CHAIN_ID) });
     const node = new JsonRpcProvider(chain.url);
@@ -111,7 +114,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       return new JsonRpcProvider(request, undefined, { pollingInterval: 100 });
     };
 
-    test('sends, several at once, in one batch of its own; nonces in a row', async () => {
+    test('sends concurrently in one batch and gets consecutive nonces', async () => {
       const provider = connect();
       const signer = await provider.getSigner();
       expect(signer.address).toBe(address);
@@ -125,7 +128,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       provider.destroy();
     });
 
-    test('deploys; a revert is the error that it expects', async () => {
+    test('deploys a contract and reports a revert as CALL_EXCEPTION', async () => {
       const provider = connect();
       const signer = await provider.getSigner();
       const contract = await new ContractFactory([], CONTRACT, signer).deploy();
@@ -137,7 +140,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       provider.destroy();
     });
 
-    test('poor users are told so in its own words; every error says what to do', async () => {
+    test("reports INSUFFICIENT_FUNDS, and receives the gateway's suggested action in errors", async () => {
       const provider = connect();
       const signer = await provider.getSigner();
       const poor = await signer.sendTransaction({ to: receiver, value: 10n ** 18n, gasLimit: 21_000 }).catch((e) => e);
@@ -154,7 +157,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       provider.destroy();
     });
 
-    test('a WebSocket: blocks as they come, and what is sent meanwhile', async () => {
+    test('receives blocks and sends a transaction over a WebSocket', async () => {
       const open = () => new WebSocket(url.replace('https', 'wss'), { headers: headers() }) as never;
       const provider = new WebSocketProvider(open, CHAIN_ID);
       const blocks: number[] = [];
@@ -179,7 +182,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       return { wallet: createWalletClient({ ...common, account: address }), node: createPublicClient(common) };
     };
 
-    test('sends, alone and in batches', async () => {
+    test('sends transactions in a batch', async () => {
       const { wallet, node } = connect(true);
       expect(await wallet.getAddresses()).toEqual([address]);
       expect(await node.getChainId()).toBe(CHAIN_ID);
@@ -191,14 +194,14 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       );
     });
 
-    test('deploys and reads', async () => {
+    test('deploys and reads a contract', async () => {
       const { wallet, node } = connect();
       const hash = await wallet.deployContract({ abi: [], bytecode: CONTRACT });
       const { contractAddress } = await node.waitForTransactionReceipt({ hash });
       expect(BigInt((await node.call({ to: contractAddress! })).data!)).toBe(42n);
     });
 
-    test('messages and typed data', async () => {
+    test('signs messages and typed data', async () => {
       const { wallet } = connect();
       const signature = await wallet.signMessage({ message: 'hello' });
       expect(await recoverMessageAddress({ message: 'hello', signature })).toBe(address);
@@ -217,7 +220,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       await expectSigned(await wallet.signTransaction({ to: receiver, nonce: 100, gas: 21_000n }));
     });
 
-    test('one client follows blocks over a WebSocket by a ticket, and signs over HTTP', async () => {
+    test('follows blocks over a WebSocket with a ticket while signing over HTTP', async () => {
       const reply = await fetch(new URL('/v1/websocket-tickets', url), { method: 'POST', headers: headers() });
       const ticket = (await reply.json()) as { url: string };
       const transport = fallback([webSocket(ticket.url), http(url, { fetchOptions: { headers: headers() } })]);
@@ -231,7 +234,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       (await client.transport.transports[0]!.value!.getRpcClient()).close();
     });
 
-    test('its errors carry the code and what to do', async () => {
+    test('reports insufficient funds and the code of a refused method', async () => {
       const { wallet, node } = connect();
       const poor = await wallet
         .sendTransaction({ to: receiver, value: 10n ** 18n, gas: 21_000n })
@@ -245,7 +248,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
   });
 
   describe('web3.js 4', () => {
-    /** Leaves type and price to the door. */
+    /** Leaves the transaction type and gas price to the gateway. */
     const config = { ignoreGasPricing: true };
     const connect = (settings: object = config) => {
       const provider = new Web3.providers.HttpProvider(url, { providerOptions: { headers: headers() } } as never);
@@ -254,7 +257,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       return web3;
     };
 
-    test('sends', async () => {
+    test('sends a transaction', async () => {
       const web3 = connect();
       expect((await web3.eth.getAccounts())[0]).toBe(address);
       expect(await web3.eth.getChainId()).toBe(BigInt(CHAIN_ID));
@@ -265,19 +268,19 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     });
 
     if (hardfork === 'istanbul') {
-      test('without that setting it gives up by itself where blocks have no base fee', async () => {
+      test('fails without ignoreGasPricing on a chain without a base fee', async () => {
         const sending = connect({}).eth.sendTransaction({ from: address, to: receiver, value: 0 });
         await expect(sending).rejects.toThrow(/eip-1559/i);
       });
     }
 
-    test('deploys, by its contracts', async () => {
+    test('deploys a contract through its Contract class', async () => {
       const web3 = connect();
       const contract = await new web3.eth.Contract([] as const).deploy({ data: CONTRACT }).send({ from: address });
       expect(BigInt(await web3.eth.call({ to: contract.options.address! }))).toBe(42n);
     });
 
-    test('batches', async () => {
+    test('sends a batch request', async () => {
       const web3 = connect();
       const batch = new web3.BatchRequest();
       const number = batch.add({ method: 'eth_blockNumber', params: [] });
@@ -317,7 +320,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       await expectSigned(String(raw));
     });
 
-    test('a WebSocket: blocks as they come', async () => {
+    test('receives new blocks over a WebSocket', async () => {
       const provider = new Web3.providers.WebsocketProvider(url.replace('https', 'wss'), {
         headers: headers(),
       } as never);
@@ -332,7 +335,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       provider.disconnect();
     });
 
-    test('drops privateFor without a word: what is sent is public, so the payload must not go that way', async () => {
+    test('silently drops privateFor in sendTransaction, which would make the payload public', async () => {
       const web3 = connect();
       const seen: unknown[] = [];
       const spy = {
@@ -347,7 +350,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       await spied.eth.sendTransaction(fields as never).catch(() => undefined);
       expect(seen).toHaveLength(1);
       expect(seen[0]).not.toHaveProperty('privateFor');
-      // the way around: the request as it is
+      // The workaround is a raw request.
       const params = [{ from: address, to: receiver, data: '0x01', privateFor: [] }];
       const refused = await web3.requestManager
         .send({ method: 'eth_sendTransaction', params } as never)
@@ -373,9 +376,9 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     for (const provider of providers) provider.destroy();
   });
 
-  // anvil takes it with the rules of istanbul, too, which no chain does
+  // Only on london: anvil would also accept this type under istanbul rules, but no real chain does.
   if (hardfork === 'london') {
-    test('EIP-2930 where the chain takes it', async () => {
+    test('sends an EIP-2930 transaction', async () => {
       const request = new FetchRequest(url);
       for (const [name, value] of Object.entries(headers())) request.setHeader(name, value);
       const provider = new JsonRpcProvider(request, undefined, { pollingInterval: 100 });

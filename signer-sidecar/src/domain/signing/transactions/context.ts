@@ -1,4 +1,4 @@
-/** What the signer's actions work with, and the order in which an action is allowed: policies, then access. */
+/** The dependencies of the signer's actions, and their authorization: first policies, then credential access. */
 
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
@@ -35,28 +35,28 @@ export interface SignerContext {
   readonly allocator: NonceAllocator;
   readonly sender: Sender;
   readonly refusals: RefusalLog;
-  /** Where payloads of private transactions go; absent where nobody in the organization has a transaction manager. */
+  /** Stores private payloads. Absent if the organization has no Tessera. */
   readonly privates: PayloadKeeper | undefined;
-  /** The chain with the organization's private state; absent: there is none. */
+  /** Access to the organization's private state, if it has any. */
   readonly state?: PrivateState | undefined;
-  /** Asked in this order; policies, where there are any, first. */
+  /** Checked in this order. Policies, if any, come first. */
   readonly authorizers: readonly Authorizer[];
-  /** For sums of the day, which are looked at while the account is locked; see admission.ts. */
+  /** Enforces daily limits under the account's lock. See admission.ts. */
   readonly policies?: PolicyAuthorizer | undefined;
-  /** Told of nonces of an account that somebody else has used. */
+  /** Called when another sender has used nonces of an account. */
   onForeign(address: string, count: number): void;
-  /** @throws RpcError when database or accounts cannot be used now */
+  /** @throws RpcError if the database or the accounts are unavailable */
   assertUsable(): void;
-  /** Measures a signature. */
+  /** Records the duration of a signature. */
   timed<T>(purpose: SignaturePurpose, work: () => Promise<T>): Promise<T>;
 }
 
-/** Refusals of somebody who is known and may not open the organization's credential; policies write entries of their own. */
+/** Reasons for which an authenticated user fails to unlock the credential. Policies audit their own refusals. */
 const noAccess = new Set(['session_required', 'session_invalid', 'wrong_password', 'too_many_passwords']);
 
 /**
- * Asks everybody who may refuse.
- * @returns who asked and why it is allowed, for the audit log
+ * Runs all authorizers.
+ * @returns the caller and the allowing rules, for the audit log
  * @throws RpcError with nothing signed
  */
 export async function authorize(

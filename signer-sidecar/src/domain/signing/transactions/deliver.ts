@@ -1,4 +1,4 @@
-/** Sends a stored transaction to the node, and acts on the answer. */
+/** Sends a stored transaction to the node and handles the outcome. */
 
 import { ENHANCEMENTS_DISABLED } from '../../../adapters/geth/outcome.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
@@ -19,15 +19,15 @@ import { gasPriceNotZero } from './prepare.ts';
 const MAX_TRIES = 3;
 
 /**
- * Words of a transaction manager, as geth passes them on: 410 when a recipient's does not answer, 404 when nobody is known to have
- * its key (as after that), 500 when it refused the payload.
+ * Tessera errors as geth passes them on: 410 if a recipient does not respond, 404 if no known peer has its key (which
+ * also follows a 410), and 500 if the recipient refused the payload.
  */
 const RECIPIENT_AWAY =
   /\b410 status|Recipient not found for key|Unable to push payload to recipient|Connection error while communicating with/i;
 
 /**
- * @returns `again` when another program used the nonce, so that the request needs a new one
- * @throws RpcError when the node refused the transaction for good
+ * @returns `again` if another program used the nonce, so that the request needs a new one
+ * @throws RpcError if the node refused the transaction permanently
  */
 export async function deliver(
   context: SignerContext,
@@ -63,9 +63,9 @@ export async function deliver(
 }
 
 /**
- * Whether a transaction whose nonce is taken will never be mined, so that its request may be signed once more; it is ended then. While a
- * node could still have it in a block, now or later, it stays, and the repair loop finds out.
- * @throws RpcError when the database does not answer: its row would hold the idempotency key
+ * Whether a transaction whose nonce is taken can never be mined. If so, marks it as replaced, and its request may be
+ * signed again. Otherwise it stays stored for the repair loop.
+ * @throws RpcError if the database is unavailable, because the row would keep the idempotency key
  */
 async function isReplaced(
   { store, log, chain, allocator, onForeign }: SignerContext,
@@ -93,7 +93,9 @@ async function isReplaced(
   }
 }
 
-/** @returns false when the database has it as mined; another sidecar may have ended it, too */
+/**
+ * Marks a transaction as replaced, unless another gateway already closed it. @returns false if it is recorded as mined
+ */
 async function endReplaced(queries: Queries, id: string, reason: string): Promise<boolean> {
   if (await endTransaction(queries, id, 'replaced', reason)) return true;
   const [row] = await queries.query<{ status: string }>('SELECT status FROM transactions WHERE id = $1', [id]);
@@ -101,8 +103,8 @@ async function endReplaced(queries: Queries, id: string, reason: string): Promis
 }
 
 /**
- * Ends a refused transaction and gives its nonce back, unless others than its request have sent it, too: a node may have taken it from
- * them, and whoever made the request anew would have it mined twice. The repair loop finds out what becomes of such a one.
+ * Abandons a refused transaction and releases its nonce, unless a repair loop has also sent it. A node may have
+ * accepted that copy, and a repeated request would then be mined twice, so the repair loop determines its outcome.
  */
 async function isGivenUp(
   { store, log, chain }: SignerContext,

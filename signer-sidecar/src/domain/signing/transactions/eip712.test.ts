@@ -24,7 +24,7 @@ const mail: TypedData = {
 const digest = (typed: TypedData) => hexlify(typedDataDigest(typed));
 const byViem = (typed: TypedData) => hashTypedData(typed as unknown as Parameters<typeof hashTypedData>[0]);
 
-/** A value as JSON carries it, and the type that it is of. */
+/** A JSON value and its EIP-712 type. */
 type Typed = { type: string; value: unknown };
 const hex = (bytes: number) => fc.uint8Array({ minLength: bytes, maxLength: bytes }).map((value) => hexlify(value));
 const integers = fc
@@ -47,7 +47,7 @@ const elementary: fc.Arbitrary<Typed> = fc.oneof(
   fc.integer({ min: 1, max: 32 }).chain((length) => hex(length).map((value) => ({ type: `bytes${length}`, value }))),
 );
 
-/** Structs `T0`, `T1`, …: each has a value of its own, of which the later ones contain copies, alone and in arrays. */
+/** Generates structs `T0`, `T1`, … with one value each. Later structs contain earlier ones, singly and in arrays. */
 const structs = fc
   .array(fc.array(fc.tuple(elementary, fc.nat(), fc.constantFrom('one', '[]', '[2]', '[][1]')), { maxLength: 4 }), {
     minLength: 1,
@@ -79,7 +79,7 @@ const domains = fc.record(
   { requiredKeys: [] },
 );
 
-/** ethers takes no types that are not used. */
+/** ethers refuses unused types. */
 function usedOnly(
   types: TypedData['types'],
   name: string,
@@ -92,7 +92,7 @@ function usedOnly(
 }
 
 describe('the digest', () => {
-  test("is ethers', whatever the types, values and domain", () => {
+  test('matches ethers for any types, values and domain', () => {
     fc.assert(
       fc.property(structs, domains, ({ types, primaryType, message }, domain) => {
         const expected = TypedDataEncoder.hash(domain, usedOnly(types, primaryType), message);
@@ -102,20 +102,20 @@ describe('the digest', () => {
     );
   });
 
-  test("is viem's where ethers refuses: types that are not used, a primary type that another one contains", () => {
+  test('matches viem for unused types and a nested primary type, which ethers refuses', () => {
     const typed = { ...mail, primaryType: 'Person', message: { name: 'a', wallet: address } };
     expect(() => TypedDataEncoder.hash(typed.domain, usedOnly(typed.types, 'Mail'), typed.message)).toThrow();
     expect(digest(typed)).toBe(byViem(typed));
     expect(digest(typed)).not.toBe(digest(mail));
   });
 
-  test('has the fields of the domain that are declared, as viem has it', () => {
+  test('covers only the declared domain fields, as viem does', () => {
     const types = { ...mail.types, EIP712Domain: [{ name: 'name', type: 'string' }] };
     expect(digest({ ...mail, types })).toBe(byViem({ ...mail, types }));
     expect(digest({ ...mail, types })).toBe(digest({ ...mail, domain: { name: 'Mail' } }));
   });
 
-  test('uint and int are the widest ones, as for ethers', () => {
+  test('treats uint and int as 256 bits wide, as ethers does', () => {
     const types = { A: ['uint', 'int[]'].map((type, at) => ({ name: `f${at}`, type })) };
     const message = { f0: 1, f1: [-1] };
     const expected = TypedDataEncoder.hash({}, types, message);
@@ -123,7 +123,7 @@ describe('the digest', () => {
   });
 });
 
-test('types that are reached on more ways than can be walked cost no time', () => {
+test('visits each type once despite exponentially many paths', () => {
   const types: Record<string, { name: string; type: string }[]> = { A30: [], B30: [] };
   const walked = new Set<string>();
   for (let layer = 29; layer >= 0; layer -= 1) {
@@ -142,7 +142,7 @@ test('types that are reached on more ways than can be walked cost no time', () =
   }
   const typed = { types, primaryType: 'A0', domain: {}, message: { A: [], B: [] } };
   expect(digest(typed)).toMatch(/^0x[0-9a-f]{64}$/);
-  // both fields of A0, and of the two types in each of the layers 1 to 29
+  // Both fields of A0, and of the two types in each of the layers 1 to 29.
   expect(walked.size).toBe(2 + 29 * 4);
 });
 
@@ -157,38 +157,42 @@ const many = Object.fromEntries(Array.from({ length: 70 }, (_, at) => [`T${at}`,
 test.each([
   ['a type that contains itself', one('B[]', [], { B: [{ name: 'a', type: 'A' }] }), /"A" .*itself/],
   ['an unknown type', one('B', {}), 'type "B"'],
-  ['a name that objects have by themselves', one('constructor', {}), 'type "constructor"'],
+  ['an inherited property name as a type', one('constructor', {}), 'type "constructor"'],
   ['an unknown primary type', { ...mail, primaryType: 'Post' }, 'type "Post"'],
   ['the domain as message', { ...mail, primaryType: 'EIP712Domain' }, 'type "EIP712Domain"'],
-  ['a width that there is not', one('uint7', 1), 'type "uint7"'],
-  ['an odd array', one('uint8[-1]', []), 'type "uint8[-1]"'],
+  ['an invalid integer width', one('uint7', 1), 'type "uint7"'],
+  ['an invalid array length', one('uint8[-1]', []), 'type "uint8[-1]"'],
   [
-    'one name twice',
+    'a duplicate field name',
     { ...mail, types: { Mail: [0, 0].map(() => ({ name: 'a', type: 'bool' })) } },
     /"Mail" .*duplicate/,
   ],
   ['too many types', one('T0', {}, many), '64 types'],
-  ['long types', one('B', {}, { B: [{ name: 'b'.repeat(17_000), type: 'bool' }] }), '16384 characters'],
+  [
+    'an oversized type definition',
+    one('B', {}, { B: [{ name: 'b'.repeat(17_000), type: 'bool' }] }),
+    '16384 characters',
+  ],
   ['too many values', one('bool[]', Array(10_000).fill(true)), '10000 values'],
   ['a number out of bounds', one('uint8', 256), /"a" .*\buint8/],
-  ['a negative one', one('uint8', -1), /"a" .*\buint8/],
+  ['a negative unsigned number', one('uint8', -1), /"a" .*\buint8/],
   ['a fraction', one('int8', 0.5), /"a" .*\bint8/],
-  ['no number', one('int8', ' 1'), /"a" .*\bint8/],
+  ['a malformed number', one('int8', ' 1'), /"a" .*\bint8/],
   ['text for a boolean', one('bool', 'false'), /"a" .*true.*false/],
-  ['half a character', one('string', '\ud800'), /"a" .*Unicode/],
-  ['odd digits', one('bytes', '0x123'), /"a" \D*bytes/],
-  ['no hex', one('bytes', '0x12zz'), /"a" \D*bytes/],
+  ['a lone surrogate', one('string', '\ud800'), /"a" .*Unicode/],
+  ['an odd number of hex digits', one('bytes', '0x123'), /"a" \D*bytes/],
+  ['a non-hex digit', one('bytes', '0x12zz'), /"a" \D*bytes/],
   ['too few bytes', one('bytes4', '0x1234'), /"a" .*4 bytes/],
-  ['half an address', one('address', '0x12'), /"a" .*address/],
-  ['a typing error', one('address', '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD'), 'checksum'],
-  ['an array of another length', one('bool[2]', [true]), '"a" must be an array of 2'],
+  ['a short address', one('address', '0x12'), /"a" .*address/],
+  ['a wrong address checksum', one('address', '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD'), 'checksum'],
+  ['an array of the wrong length', one('bool[2]', [true]), '"a" must be an array of 2'],
   ['an object for an array', one('bool[]', { length: 0 }), /"a" .*array/],
   ['an array for a struct', one('B', [], { B: [] }), /"a" .*object/],
-  ['nothing for a struct', one('B', null, { B: [] }), /"a" .*object/],
-  ['a field that is missing', { ...mail, message: {} }, /"message" .*"from"/],
-  ['a domain of its own kind', { ...mail, domain: { colour: 'red' } }, /"colour" .*domain/],
+  ['null for a struct', one('B', null, { B: [] }), /"a" .*object/],
+  ['a missing field', { ...mail, message: {} }, /"message" .*"from"/],
+  ['an unknown domain field', { ...mail, domain: { colour: 'red' } }, /"colour" .*domain/],
   [
-    'a domain with a type of its own',
+    'a domain field of the wrong type',
     { ...mail, types: { ...mail.types, EIP712Domain: [{ name: 'chainId', type: 'string' }] } },
     /"string chainId" .*domain/,
   ],
@@ -196,7 +200,7 @@ test.each([
   expect(() => typedDataDigest(typed as TypedData)).toThrow(why);
 });
 
-test('an address with its checksum is taken', () => {
+test('accepts an address with a valid checksum', () => {
   const right = '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed';
   expect(digest(one('address', right))).toBe(digest(one('address', right.toLowerCase())));
 });

@@ -1,12 +1,12 @@
 /**
- * The digest of typed data, by EIP-712. An encoder of our own: ethers' walks every path through the types, of which two
- * kilobytes can hold more than a computer ever walks, and takes no types that the message does not use.
+ * Computes EIP-712 digests. ethers' encoder is unsuitable: it walks every path through the types, which is exponential
+ * even for two kilobytes of input, and it refuses unused types.
  */
 
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { invalidParams } from '../../../base/errors.ts';
 
-/** They bound what one signature may cost to some tens of milliseconds; what people sign is far below them. */
+/** These limits bound one signature's cost to tens of milliseconds. Real messages are far smaller. */
 const MAX_TYPES = 64;
 const MAX_TYPE_TEXT = 16 * 1024;
 const MAX_VALUES = 10_000;
@@ -28,7 +28,7 @@ export const wrongTypedData = (why: string) =>
 
 const shown = (text: string) => JSON.stringify(text.slice(0, 80));
 
-/** What a domain may consist of, in the order in which it is signed. */
+/** The allowed domain fields, in signing order. */
 const domainTypes = new Map([
   ['name', 'string'],
   ['version', 'string'],
@@ -38,8 +38,8 @@ const domainTypes = new Map([
 ]);
 
 /**
- * The fields that the domain is signed with: those that `types.EIP712Domain` declares, else those that it has.
- * @throws RpcError for a field that EIP-712 does not know
+ * Returns the domain fields to sign: those declared in `types.EIP712Domain`, or else those present in the domain.
+ * @throws RpcError for a field that EIP-712 does not define
  */
 export function signedDomainFields({ types, domain }: Pick<TypedData, 'types' | 'domain'>): readonly TypedField[] {
   const foreign = (field: string) => wrongTypedData(`${shown(field)} is not an EIP-712 domain field`);
@@ -56,8 +56,8 @@ export function signedDomainFields({ types, domain }: Pick<TypedData, 'types' | 
 }
 
 /**
- * keccak-256 of 0x1901, the domain's hash and the message's.
- * @throws RpcError that says what does not fit together
+ * Returns keccak-256 of 0x1901, the domain hash and the message hash.
+ * @throws RpcError that describes the invalid input
  */
 export function typedDataDigest(typed: TypedData): Uint8Array {
   const { EIP712Domain: _, ...types } = typed.types;
@@ -68,17 +68,17 @@ export function typedDataDigest(typed: TypedData): Uint8Array {
   );
 }
 
-/** The 32 bytes that stand for a value in its struct; `field` names it in errors. */
+/** Encodes a value as its 32-byte word in a struct. `field` names it in errors. */
 type Encode = (value: unknown, field: string) => Uint8Array;
 
 interface Struct {
   definition: string;
-  /** Names of all structs that it contains, at any depth. */
+  /** Names of all nested structs, at any depth. */
   contains: ReadonlySet<string>;
   encode: Encode;
 }
 
-/** Each type is looked at once, however many ways lead to it. */
+/** Compiles each type once, however many paths lead to it. */
 class Encoder {
   readonly #types: TypedData['types'];
   readonly #structs = new Map<string, Struct>();
@@ -113,7 +113,7 @@ class Encoder {
     return encode;
   }
 
-  /** `uint` and `int` are short for the widest, as clients mean them, unless there is a type of that name. */
+  /** Expands `uint` and `int` to 256 bits, as clients expect, unless a struct has that name. */
   #withWidth(type: string): string {
     const [short] = /^u?int(?=\[|$)/.exec(type) ?? [];
     return short === undefined || Object.hasOwn(this.#types, short) ? type : `${short}256${type.slice(short.length)}`;
@@ -124,7 +124,7 @@ class Encoder {
     return keccak256(Buffer.from([definition, ...others].join('')));
   }
 
-  /** @param contains gets the names of structs that are found */
+  /** @param contains collects the names of nested structs */
   #field(type: string, within: readonly string[], contains: Set<string>): Encode {
     const [, base, lengths] = /^([^[\]]*)((?:\[\d*\])*)$/.exec(type) ?? [];
     if (base === undefined) throw wrongTypedData(`type ${shown(type)} is not defined`);
@@ -168,7 +168,7 @@ class Encoder {
   }
 }
 
-/** undefined: not one of the types that EIP-712 has by itself. */
+/** Returns the encoder of a built-in EIP-712 type, or undefined for any other type. */
 function elementary(type: string): Encode | undefined {
   if (type === 'string') return text;
   if (type === 'bytes') return (value, field) => keccak256(bytes(value, field));
@@ -186,10 +186,10 @@ function elementary(type: string): Encode | undefined {
   };
 }
 
-/** @param hex at most 64 digits, which stand at the end */
+/** @param hex at most 64 digits, which are left-padded */
 const word = (hex: string) => Buffer.from(hex.padStart(64, '0'), 'hex');
 
-/** A number that JSON holds exactly, or text: decimal, or 0x and hex. */
+/** Parses a safe JSON integer, a decimal string, or hex with 0x. */
 export function wholeNumber(value: unknown): bigint | undefined {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined;
   if (typeof value !== 'string' || value.length > 80) return undefined;
@@ -199,7 +199,7 @@ export function wholeNumber(value: unknown): bigint | undefined {
 }
 
 function text(value: unknown, field: string): Uint8Array {
-  // halves of characters would be replaced without a word, so that another text were signed
+  // Lone surrogates would be silently replaced, so a different text would be signed.
   if (typeof value !== 'string' || !value.isWellFormed())
     throw wrongTypedData(`${shown(field)} must be a well-formed Unicode string`);
   return keccak256(Buffer.from(value));
@@ -221,7 +221,10 @@ function address(value: unknown, field: string): Uint8Array {
   return word(digits);
 }
 
-/** EIP-55: a letter is large where the digit in the hash of the small ones is 8 or more. One case for all is no checksum. */
+/**
+ * EIP-55: a letter is upper case if the matching digit of the lower-case address's hash is 8 or more. A single-case
+ * address has no checksum.
+ */
 function isChecksummed(digits: string): boolean {
   const small = digits.toLowerCase();
   if (digits === small || digits === digits.toUpperCase()) return true;
@@ -235,7 +238,7 @@ function isChecksummed(digits: string): boolean {
 
 function bytes(value: unknown, field: string): Buffer {
   if (typeof value === 'string' && value.startsWith('0x')) {
-    // stops at what is no hex
+    // Decoding stops at the first non-hex character.
     const decoded = Buffer.from(value.slice(2), 'hex');
     if (decoded.length * 2 === value.length - 2) return decoded;
   }

@@ -1,4 +1,4 @@
-/** Users with unmodified clients, over HTTPS with tokens, a key in SoftHSM, a real EVM. */
+/** Tests unmodified clients over HTTPS with tokens, a key in SoftHSM and a real EVM. */
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { ContractFactory, getAddress, Transaction, TypedDataEncoder, verifyMessage, verifyTypedData } from 'ethers';
@@ -46,7 +46,7 @@ afterAll(() => {
   rmSync(hsmToken.directory, { recursive: true, force: true });
 });
 
-/** A door, and the sessions of its users by their names. */
+/** Starts a gateway and opens a session for each user. */
 async function open(chain: TestChain): Promise<{ door: RunningDoor; address: string; sessions: Map<string, string> }> {
   const key = hsmToken.record.keys[0]!;
   const config = testConfig(pki, {
@@ -79,7 +79,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     provider(door.ports.door, pki, await token(subject, scope), sessions.get(subject));
   const opened = (subject = 'alice') => ({ 'quorum-session': sessions.get(subject)! });
 
-  test('three users of one account send at once with ethers; all are mined, nonces in a row', async () => {
+  test('three users of one account send concurrently with ethers and get consecutive nonces', async () => {
     const users = await Promise.all(['alice', 'bob', 'carol'].map((name) => connect(name)));
     const sent = await Promise.all(
       users.flatMap((user) =>
@@ -112,7 +112,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     user.destroy();
   });
 
-  test('why a contract refuses comes through as clients read it: code 3 and its own bytes; no nonce is used', async () => {
+  test('passes a revert through with code 3 and its data, and uses no nonce', async () => {
     const user = await connect('alice');
     const signer = await user.getSigner();
     const contract = await new ContractFactory([], REVERTER, signer).deploy();
@@ -134,7 +134,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     user.destroy();
   });
 
-  test('eth_signTransaction gives the raw transaction and sends nothing', async () => {
+  test('eth_signTransaction returns the raw transaction and sends nothing', async () => {
     const user = await connect('alice');
     const fields = { from: address, to: receiver, nonce: '0x64', gas: '0x5208', gasPrice: '0x0', value: '0x0' };
     const raw = (await user.send('eth_signTransaction', [fields])) as string;
@@ -149,11 +149,11 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     user.destroy();
   });
 
-  test('messages and typed data have scopes of their own', async () => {
+  test('signing messages and typed data requires explicit scopes', async () => {
     const user = await connect('alice', 'rpc://eth_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4');
     const signer = await user.getSigner();
     expect(verifyMessage('hello', await signer.signMessage('hello'))).toBe(getAddress(address));
-    // the same message; its parameters stand the other way round
+    // The same message. eth_sign takes its parameters in the opposite order.
     const bySign = await user.send('eth_sign', [address, '0x68656c6c6f']);
     expect(verifyMessage('hello', bySign)).toBe(getAddress(address));
     const domain = { name: 'test', chainId: CHAIN_ID };
@@ -179,7 +179,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     [{ to: receiver, gas: '0x5207' }, -32000, 'intrinsic gas too low'],
     [{ to: receiver, gas: '0xffffffffff' }, -32000, 'exceeds block gas limit'],
     [{ to: receiver, gas: '0x5208', value: '0xde0b6b3a7640000' }, -32000, 'insufficient funds'],
-    [{ data: '0xfe' }, -32603, 'InvalidFEOpcode'], // the node's own words, to the estimate of gas
+    [{ data: '0xfe' }, -32603, 'InvalidFEOpcode'], // the node's own error from the gas estimate
     [{ to: receiver, nonce: '0xffff' }, -32000, 'nonce too high'],
     [{ to: receiver, gasPrice: '0x0', maxFeePerGas: '0x0' }, -32602, /gasPrice .*maxFeePerGas/],
   ])('%j is refused with %i, and no nonce is used', async (fields, code, message) => {
@@ -197,14 +197,14 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     user.destroy();
   });
 
-  test('after all those refusals the next transaction is mined', async () => {
+  test('mines the next transaction after the refusals', async () => {
     const user = await connect('alice');
     const response = await (await user.getSigner()).sendTransaction({ to: receiver });
     expect((await response.wait())?.status).toBe(1);
     user.destroy();
   });
 
-  test('the same Idempotency-Key is one transaction', async () => {
+  test('requests with the same Idempotency-Key create one transaction', async () => {
     const bearer = await token('alice', 'rpc://eth_*');
     const send = (fields: object) =>
       post(door.ports.door, pki, rpc('eth_sendTransaction', [{ from: address, to: receiver, ...fields }]), {
@@ -217,7 +217,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     expect((await send({ data: '0x01' })).body.error.data.reason).toBe('idempotency_conflict');
   });
 
-  test('a batch is answered in order, each call for itself', async () => {
+  test('handles each call of a batch independently and responds in order', async () => {
     const bearer = await token('alice', 'rpc://eth_*');
     const transaction = { from: address, to: receiver };
     const calls = [
@@ -244,7 +244,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     expect(body[6].error.code).toBe(-32600);
   });
 
-  test('a WebSocket: calls, subscriptions, scopes, the end of the token', async () => {
+  test('a WebSocket serves calls and subscriptions, enforces scopes and closes when the token expires', async () => {
     const options = { ca: pki.organization.certificatePem };
     const url = `wss://localhost:${door.ports.door}/`;
     const connected = async (claims: Record<string, unknown> = {}) => {

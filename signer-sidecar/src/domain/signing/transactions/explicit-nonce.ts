@@ -1,4 +1,7 @@
-/** A request whose nonce is not the account's next one: it waits for the requests before it, or gets the answer of geth's pool. */
+/**
+ * Handles a request whose explicit nonce is not the account's next: waits for earlier requests, or returns the error
+ * that geth's pool would.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { accessListify, Transaction } from 'ethers';
@@ -23,7 +26,7 @@ interface PendingRow {
   private_args: string | null;
 }
 
-/** @param send signs and sends the request; it is called a second time once the nonces before the request's are used */
+/** @param send signs and sends the request. It is called again once the earlier nonces are used. */
 export async function withExplicitNonce<Sent>(
   context: SignerContext,
   request: TransactionRequest,
@@ -41,7 +44,7 @@ export async function withExplicitNonce<Sent>(
     const tooLow = isRejected(error, 'nonce too low');
     // The estimate of a repeated request can fail, because it runs on top of the first transaction.
     if (!tooLow && !(error instanceof UpstreamRpcError)) throw error;
-    // The first error is true as well, so it stands if the database or the node cannot say more.
+    // The original error is also valid, so keep it if the database or the node is unavailable.
     const answer = await poolAnswer(context, request, nonce, identity, tooLow).catch(() => undefined);
     throw answer ?? error;
   }
@@ -66,7 +69,7 @@ async function gapCloses({ store }: SignerContext, address: string, nonce: numbe
   return false;
 }
 
-/** @returns undefined when no transaction with this nonce is pending */
+/** @returns the error that geth's pool would give, or undefined if no transaction with this nonce is pending */
 async function poolAnswer(
   context: SignerContext,
   request: TransactionRequest,
@@ -118,7 +121,7 @@ async function isSame(
   ];
   if (!pairs.every(([asked, signed]) => asked === undefined || isDeepStrictEqual(asked, signed))) return false;
   if (privateSend === undefined) return request.data === pending.data;
-  // For another user of the account, the answer would confirm a guess of the payload.
+  // For another user of the account, the result would confirm a guess of the payload.
   if (row.issuer !== issuer || row.subject !== subject || privates === undefined) return false;
   return privates.holds({ digest: pending.data, manager: privateSend.manager }, payloadOf(request));
 }

@@ -1,22 +1,28 @@
 /**
- * What became of a transaction whose nonce is taken, says a node. "Nonce too low" is said of one that is in a block itself, too: another
- * sidecar brought it there, or a node that took it and did not answer.
+ * Determines the outcome of a transaction whose nonce is taken. geth also reports "nonce too low" for a transaction
+ * that is itself mined, for example if another gateway sent it, or a node accepted it without responding.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 
 export type Fate =
   | 'mined'
-  /** Another one with its nonce is in a block: it will never be. */
+  /** Another transaction with its nonce is mined, so this one never will be. */
   | 'replaced'
-  /** No node that was asked has a block with this nonce yet. */
+  /** No queried node has a block with this nonce yet. */
   | 'open';
 
-/** Some blocks: the node that is asked may be a little behind the one that answered, or the nonce be taken in a pool only. */
+/**
+ * A few blocks' time. The queried node may lag the one that refused the transaction, or the nonce may be taken only in
+ * a pool.
+ */
 const PATIENCE_MS = 10_000;
 const LOOK_MS = 250;
 
-/** Asks until it is decided, or for some seconds. That it was replaced is believed when it is seen twice. Never rejects. */
+/**
+ * Polls until the outcome is known or the wait times out. `replaced` requires two consecutive observations. Never
+ * rejects.
+ */
 export async function fateOf(
   chain: ChainClient,
   address: string,
@@ -24,7 +30,7 @@ export async function fateOf(
 ): Promise<Fate> {
   const deadline = performance.now() + PATIENCE_MS;
   for (let last: Fate = 'open'; ; ) {
-    // one node for each look: another one that is behind does not have yet what this one has mined
+    // Use one node per poll, because a lagging node would lack a block that another has.
     const fate = await look(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
     if (fate === 'mined' || (fate === 'replaced' && last === 'replaced')) return fate;
     if (performance.now() > deadline) return 'open';

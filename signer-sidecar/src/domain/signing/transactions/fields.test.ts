@@ -7,8 +7,8 @@ const to = `0x${'cd'.repeat(20)}`;
 const key = `${'A'.repeat(43)}=`;
 const parse = (fields: Record<string, unknown>) => parseTransaction([{ from, to, ...fields }], 83210);
 
-describe('fields of a transaction', () => {
-  test('addresses and bytes in lower case, quantities as numbers, null as absent', () => {
+describe('parseTransaction', () => {
+  test('lower-cases addresses and bytes, parses quantities and treats null as absent', () => {
     expect(parse({ value: '0xA', gas: '0x5208', nonce: '0x7', data: '0xFF', gasPrice: null, type: '0x0' })).toEqual({
       from: from.toLowerCase(),
       to,
@@ -20,7 +20,7 @@ describe('fields of a transaction', () => {
     });
   });
 
-  test('input alone, or equal to data', () => {
+  test('accepts input alone or equal to data', () => {
     expect(parse({ input: '0x01' }).data).toBe('0x01');
     expect(parse({ input: '0xAB', data: '0xab' }).data).toBe('0xab');
   });
@@ -42,7 +42,7 @@ describe('fields of a transaction', () => {
       { ...secret, type: '0x2', maxFeePerGas: '0x0', maxPriorityFeePerGas: '0x0', accessList: [] },
       { ...secret, gasPrice: '0x0' },
     ],
-  ])('%j means %j', (sent, meant) => {
+  ])('parses %j as %j', (sent, meant) => {
     expect(parse({ ...sent })).toEqual(parse({ ...meant }));
     expect(parse({ ...sent }).private).toEqual('privateFor' in meant ? { privateFor: [key] } : undefined);
   });
@@ -96,7 +96,7 @@ describe('fields of a transaction', () => {
     throw new Error('accepted');
   });
 
-  test.each([[undefined], [[]], [{}], [[{}, {}]], [[null]], [['0x']]])('params %j', (params) => {
+  test.each([[undefined], [[]], [{}], [[{}, {}]], [[null]], [['0x']]])('refuses the params %j', (params) => {
     expect(() => parseTransaction(params, 83210)).toThrow();
   });
 });

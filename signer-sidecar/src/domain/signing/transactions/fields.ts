@@ -1,4 +1,4 @@
-/** What a client may put into a transaction, checked strictly: no field that changes its meaning or privacy is ignored. */
+/** Strictly validates a client's transaction fields. No field that affects its meaning or privacy is ignored. */
 import { z } from 'zod';
 import { dataAndInputDiffer } from '../../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../../base/errors.ts';
@@ -14,13 +14,13 @@ import {
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
 const DATA_TOO_LONG = `must be at most ${MAX_PUBLIC_DATA_BYTES} bytes, or ${MAX_PRIVATE_DATA_BYTES} in a private transaction`;
 
-/** A quantity (execution API): hex, no leading zeros. @param bits how large it may be */
+/** An execution API quantity: hex without leading zeros. @param bits maximum width of the value */
 const quantity = (bits: number) =>
   z
     .string()
     .regex(/^0x(0|[1-9a-fA-F][0-9a-fA-F]*)$/, {
       message: 'must be a quantity: 0x and hex digits without leading zeros',
-      abort: true, // what follows reads it as a number
+      abort: true, // the next check parses the text as a number
     })
     .refine(
       (text) => text.length - 2 <= Math.ceil(bits / 4) && BigInt(text) < 1n << BigInt(bits),
@@ -57,7 +57,7 @@ const word = z.string().regex(/^0x[0-9a-fA-F]{64}$/, 'must be 32 bytes: 0x and 6
 const optional = <T extends z.ZodType>(schema: T) =>
   schema.nullish().transform((value) => (value === null ? undefined : value));
 
-/** Compiled: it is read for every transaction, and takes half the time and garbage so. */
+/** Compiled, because it runs for every transaction. That halves its time and garbage. */
 const schema = z.compile(
   z.strictObject({
     from: address,
@@ -80,7 +80,7 @@ const schema = z.compile(
   }),
 );
 
-/** A transaction as a client asks for it. */
+/** A transaction as requested by a client. */
 export interface TransactionRequest {
   from: string;
   to?: string | undefined;
@@ -93,13 +93,13 @@ export interface TransactionRequest {
   data: string;
   type?: 0 | 1 | 2 | undefined;
   accessList?: { address: string; storageKeys: string[] }[] | undefined;
-  /** Set: a private transaction, whose `data` is the plain payload. It goes to the transaction manager and to no node. */
+  /** Set for a private transaction. `data` is then the plaintext payload, which goes to Tessera and never to a node. */
   private?: PrivateArgs | undefined;
 }
 
 /**
- * Reads `params` of eth_sendTransaction or eth_signTransaction.
- * @param chainId of the chain this door signs for
+ * Parses `params` of eth_sendTransaction or eth_signTransaction.
+ * @param chainId the chain that this gateway signs for
  * @throws RpcError -32602 that names the field
  */
 export function parseTransaction(params: unknown, chainId: number): TransactionRequest {
@@ -147,7 +147,7 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   return { ...legacy, private: args };
 }
 
-/** EIP-1559 fees that are all 0 ask for a free transaction, which a legacy one with price 0 is. Other requests stay as they are. */
+/** Converts a request whose EIP-1559 fees are all 0 to a legacy one with gas price 0. Other requests are unchanged. */
 export function asFreeLegacy(request: TransactionRequest): TransactionRequest {
   const { maxFeePerGas, maxPriorityFeePerGas, type, accessList, ...rest } = request;
   const isFree =
@@ -156,7 +156,7 @@ export function asFreeLegacy(request: TransactionRequest): TransactionRequest {
   return { ...rest, gasPrice: 0n, ...(accessList?.length ? { accessList } : {}) };
 }
 
-/** GoQuorum's private transactions are legacy ones without value, and about their payload. */
+/** Requires what GoQuorum does of a private transaction: legacy type, no value, and a payload. */
 function checkPrivate({ value, data, type, accessList, maxFeePerGas, maxPriorityFeePerGas }: TransactionRequest): void {
   const wrong = (field: string, message: string, action: string) =>
     invalidParams(`${field}: ${message}`, { field, action });

@@ -1,4 +1,4 @@
-/** A signed transaction that a node refused for good must not stop those behind it: its nonce is used again. */
+/** Releases or fills the nonce of a permanently refused transaction, so that it does not block later ones. */
 import { randomUUID } from 'node:crypto';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import type { Store, Transaction } from '../../../adapters/store/store.ts';
@@ -29,11 +29,11 @@ export interface FillerTools {
 }
 
 /**
- * Ends a refused transaction. The last nonces given out go back when nothing live has them; one in the middle is left
- * to the repair loop, which fills it with a transaction that does nothing (no value, to the account itself).
- * @param floor the lowest nonce that the chain leaves free
- * @param isAlone only if nobody but its request has sent it: another one may have been told something else
- * @returns false when it was not ended by this
+ * Marks a refused transaction as failed, and releases the trailing nonces that no live transaction uses. A gap before a
+ * live transaction is left to the repair loop, which fills it with a zero-value transfer to the account itself.
+ * @param floor the lowest unused nonce on the chain
+ * @param isAlone act only if the request was the sole sender, since a node may have accepted another sender's copy
+ * @returns false if this call did not close the transaction
  */
 export async function giveBack(
   store: Store,
@@ -53,10 +53,10 @@ export async function giveBack(
 }
 
 /**
- * Fills nonces that were given out but have no live transaction and that the chain does not know (a database restored from
- * a backup, a refusal that was not handled before a crash).
- * @param from the lowest nonce that the chain leaves free
- * @returns the nonces that were filled
+ * Fills allocated nonces that have no live transaction and are unused on the chain, for example after a database
+ * restore, or a crash before a refusal was handled.
+ * @param from the lowest unused nonce on the chain
+ * @returns the filled nonces
  */
 export async function fillGaps(tools: FillerTools, account: Account, from: number): Promise<number[]> {
   const body = fillerBody(account, tools.chainId, await tools.facts());

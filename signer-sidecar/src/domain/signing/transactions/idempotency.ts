@@ -1,4 +1,4 @@
-/** Answers a request whose idempotency key was used before. */
+/** Handles a request whose idempotency key was used before. */
 
 import { privateDigest } from '../../../adapters/geth/private-guard.ts';
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
@@ -29,11 +29,11 @@ interface EarlierRow {
   raw: string;
   hash: string;
   private_args: string | null;
-  /** Given up, and nothing with its nonce is in a block yet. */
+  /** Whether the transaction was abandoned while no transaction with its nonce is mined yet. */
   unsettled: boolean;
 }
 
-/** The one that has the key, and those that had it and were given up; of these the ones first that others than their requests sent. */
+/** Selects the key's current transaction, and abandoned ones that had the key. Of those, `followed` ones come first. */
 const EARLIER = `
   SELECT t.id, t.status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled
   FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
@@ -49,9 +49,9 @@ const EARLIER = `
     ORDER BY t.followed DESC, t.created_at DESC LIMIT 50)`;
 
 /**
- * A repeated request is answered before the node is asked anything, so that it also works while the node is away; but for one whose
- * transaction was given up: that may be in a block after all.
- * @throws RpcError also while that is not decided
+ * Finds the transaction of a repeated request. This needs no node, so it works during a node outage, unless the
+ * transaction was abandoned and may have been mined anyway.
+ * @throws RpcError also while an abandoned transaction's outcome is undecided
  */
 export async function sentEarlier(
   { store, chain }: SignerContext,
@@ -113,7 +113,10 @@ function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow)
   return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
 }
 
-/** A repeated request: of a private one the payload is not in the hash that was compared. */
+/**
+ * Returns the stored transaction of a repeated request. A private payload is not in the request hash, so Tessera
+ * compares it.
+ */
 export async function repeated(
   { privates }: SignerContext,
   request: TransactionRequest,

@@ -17,7 +17,7 @@ const onChain = (chainId: unknown) => ({ ...typed, domain: { chainId } });
 
 describe('typed data', () => {
   test.each([CHAIN_ID, `${CHAIN_ID}`, '0x1450a', '0x01450a', '0x1450A', `0x${'1450a'.padStart(64, '0')}`])(
-    'for this chain, as %j',
+    "accepts this chain's ID written as %j",
     (chainId) => {
       expect(parse(onChain(chainId)).typed.domain).toEqual({ chainId });
       expect(parse(JSON.stringify(onChain(chainId)))).toEqual(parse(onChain(chainId)));
@@ -25,19 +25,19 @@ describe('typed data', () => {
   );
 
   test.each([1, '0x1', '0x01450a0', '-83210', null, true, [CHAIN_ID], { toString: 1, valueOf: 1 }])(
-    'not for the chain %j',
+    'refuses the chain ID %j',
     (chainId) => {
       expect(() => parse(onChain(chainId))).toThrow(expect.objectContaining({ code: -32602 }));
     },
   );
 
-  test('policies and audit log are given the domain that is signed, not what else stands there', () => {
+  test('gives policies and the audit log only the signed domain fields', () => {
     const types = { ...typed.types, EIP712Domain: [{ name: 'name', type: 'string' }] };
     expect(parse({ ...typed, types }).typed.domain).toEqual({ name: 'Mail' });
     expect(parse(typed).typed.domain).toEqual(typed.domain);
   });
 
-  test('who may not sign is refused before the message is looked at', async () => {
+  test('refuses an unauthorized caller before validating the message', async () => {
     const refused = new Error('not for you');
     const context = {
       chainConfig: { chainId: CHAIN_ID },

@@ -9,12 +9,12 @@ import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from 
 
 const MAX_MESSAGE_BYTES = 128 * 1024;
 
-/** The digest of an EIP-191 personal message: its prefix makes sure that it is no transaction. */
+/** Returns the digest of an EIP-191 personal message. The prefix ensures that it cannot be a transaction. */
 export function personalDigest(message: Uint8Array): Uint8Array {
   return keccak256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${message.length}`), message]));
 }
 
-/** `params` of eth_sign (address, message) or personal_sign (message, address[, password]). */
+/** Parses `params` of eth_sign (address, message) or personal_sign (message, address[, password]). */
 export function parseMessage(
   method: 'eth_sign' | 'personal_sign',
   params: unknown,
@@ -38,7 +38,7 @@ function badMessage(method: 'eth_sign' | 'personal_sign') {
   );
 }
 
-/** As far as the digest takes it for granted. */
+/** The minimum shape that `typedDataDigest` assumes. */
 const typedDataShape = z.looseObject({
   types: z.record(z.string(), z.array(z.object({ name: z.string(), type: z.string() }))),
   primaryType: z.string(),
@@ -51,8 +51,9 @@ function isAddress(value: unknown): value is string {
 }
 
 /**
- * `params` of eth_signTypedData_v4 (address, typed data as object or JSON); the domain's chain must be this one. What is
- * returned as domain is what will be signed of it. Whether message and types fit together is found with the digest.
+ * Parses `params` of eth_signTypedData_v4: an address, and typed data as an object or JSON text. The domain's chain
+ * must be this one. The returned domain has only the signed fields. `typedDataDigest` checks the message against the
+ * types.
  */
 export function parseTypedData(params: unknown, chainId: number): { address: string; typed: TypedData } {
   if (!Array.isArray(params) || params.length < 2 || !isAddress(params[0])) {

@@ -9,7 +9,7 @@ const revert = { code: 3, message: 'execution reverted', data: '0x12345678' };
 
 interface Node {
   gasPrice?: number;
-  /** Successive answers for the mined nonce. The pending nonce is 2. */
+  /** Successive values of the mined nonce. The pending nonce is 2. */
   mined: number[];
   /** The blocks on which the estimate reverts. */
   revertsOn?: string[];

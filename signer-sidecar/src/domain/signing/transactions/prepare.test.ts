@@ -7,7 +7,7 @@ import { chooseFees, costOf } from './prepare.ts';
 
 const request: TransactionRequest = { from: `0x${'22'.repeat(20)}`, value: 0n, data: '0x' };
 
-/** As a node tells them. @param baseFeePerGas absent: a chain without EIP-1559 */
+/** Reads the facts from a mock node. @param baseFeePerGas absent for a chain without EIP-1559 */
 function factsOf(gasPrice: string, baseFeePerGas?: string) {
   const answers: Record<string, unknown> = {
     eth_gasPrice: gasPrice,
@@ -21,11 +21,11 @@ test.each<[gasPrice: string, baseFee: string | undefined, fees: object]>([
   ['0x7', undefined, { type: 0, gasPrice: 7n }],
   ['0x7', '0x0', { type: 2, maxFeePerGas: 0n, maxPriorityFeePerGas: 0n, accessList: [] }],
   ['0x7', '0x5', { type: 2, maxFeePerGas: 12n, maxPriorityFeePerGas: 2n, accessList: [] }],
-])('fees are what the chain says: gas price %s, base fee %s', async (gasPrice, baseFee, fees) => {
+])('takes default fees from the chain for gas price %s and base fee %s', async (gasPrice, baseFee, fees) => {
   expect(chooseFees(request, await factsOf(gasPrice, baseFee))).toEqual(fees);
 });
 
-test('the type is the one that the given fields need, where the chain takes it', async () => {
+test('chooses the type that the given fields need, and refuses one that the chain lacks', async () => {
   const [before, since] = [await factsOf('0x0'), await factsOf('0x0', '0x0')];
   expect(chooseFees({ ...request, accessList: [] }, before).type).toBe(1);
   expect(chooseFees({ ...request, gasPrice: 1n }, since).type).toBe(0);
@@ -33,7 +33,7 @@ test('the type is the one that the given fields need, where the chain takes it',
   expect(() => chooseFees({ ...request, type: 2 }, before)).toThrow('EIP-1559');
 });
 
-test('what a transaction takes at most is what it sends, and all of its gas at the highest price it allows', () => {
+test('costOf is the value plus the gas limit at the maximum price', () => {
   const common = { chainId: 1, gas: 21_000n, to: `0x${'11'.repeat(20)}`, value: 7n, data: '0x' };
   const bodies: TransactionBody[] = [
     { type: 0, ...common, gasPrice: 2n },

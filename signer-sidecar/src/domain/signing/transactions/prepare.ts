@@ -1,4 +1,7 @@
-/** From what a client asks for to a transaction that only lacks nonce and signature. All asking is done here, before any lock. */
+/**
+ * Turns a request into a transaction that lacks only nonce and signature. All node queries happen here, before any
+ * lock.
+ */
 
 import { evmVersionOf, isBefore, rethrowWithEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import { USE_PRICE_ZERO } from '../../../adapters/geth/node-advice.ts';
@@ -10,14 +13,14 @@ import type { ChainFacts } from './chain-facts.ts';
 import { asFreeLegacy, type TransactionRequest } from './fields.ts';
 import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
 
-/** An estimate is exact for the state it was made on; others change the state before the block is made. */
+/** An estimate is exact only for its state, which other transactions can change before the block. */
 const GAS_MARGIN_PERCENT = 25n;
 
 const hex = (value: bigint) => `0x${value.toString(16)}`;
 
 /**
- * Chooses type and fees, estimates gas when none is given, and refuses what the node would refuse after signing.
- * @param block state for the estimate; absent: the pending state
+ * Chooses type and fees, estimates gas if none is given, and refuses what the node would refuse after signing.
+ * @param block state for the estimate. Default: the pending state.
  * @throws RpcError; a revert during estimation is the node's own error
  */
 export async function prepare(
@@ -43,7 +46,7 @@ export async function prepare(
   return body;
 }
 
-/** Without the fields of later transaction types, where they ask for nothing and the chain does not have these types. */
+/** Removes zero fees and empty access lists if the chain does not support their transaction types. */
 async function inChainsForm(
   request: TransactionRequest,
   facts: ChainFacts,
@@ -67,7 +70,9 @@ type Fees =
       accessList: NonNullable<TransactionRequest['accessList']>;
     };
 
-/** The type that was asked for, else the one that the given fields need, else the one that suits the chain. */
+/**
+ * Chooses the fees and the type: the requested type, else the one that the given fields need, else the chain's default.
+ */
 export function chooseFees(request: TransactionRequest, facts: ChainFacts): Fees {
   const { type, gasPrice, maxFeePerGas, maxPriorityFeePerGas, accessList } = request;
   const dynamic = maxFeePerGas !== undefined || maxPriorityFeePerGas !== undefined;
@@ -97,7 +102,7 @@ export function chooseFees(request: TransactionRequest, facts: ChainFacts): Fees
   return { type: 2, maxFeePerGas: cap, maxPriorityFeePerGas: tip, accessList: accessList ?? [] };
 }
 
-/** A base fee of 0 says that gas is free here, whatever a node suggests by default. */
+/** Returns the default priority fee. A base fee of 0 means that gas is free, whatever the node suggests. */
 export function suggestedTip(facts: ChainFacts): bigint {
   if (facts.baseFee === undefined || facts.baseFee === 0n) return 0n;
   return facts.gasPrice > facts.baseFee ? facts.gasPrice - facts.baseFee : 0n;
@@ -132,7 +137,7 @@ async function estimate(
   return withMargin > facts.blockGasLimit ? facts.blockGasLimit : withMargin;
 }
 
-/** The same transaction with what stands for its payload on the chain. @param digest 64 bytes, 0x and hex */
+/** Replaces the payload with its digest. @param digest 64 bytes, hex with 0x */
 export function privateBody(body: TransactionBody, digest: string): TransactionBody {
   if (body.type !== 0) throw new Error('a private transaction must be a legacy transaction');
   return { ...body, data: digest, private: true };
@@ -148,7 +153,7 @@ function checkGas(body: TransactionBody, facts: ChainFacts, accessList: Transact
   }
 }
 
-/** Wei that it takes from its account at most: what it sends, and all of its gas at its price. */
+/** Returns the maximum cost in wei: the value plus the whole gas limit at the highest allowed price. */
 export function costOf(body: TransactionBody): bigint {
   return body.value + body.gas * (body.type === 2 ? body.maxFeePerGas : body.gasPrice);
 }
@@ -171,7 +176,7 @@ async function checkBalance(
   );
 }
 
-/** In GoQuorum's words. */
+/** Uses GoQuorum's exact message. */
 export function gasPriceNotZero(): RpcError {
   const error = transactionRejected('Gas price not 0', USE_PRICE_ZERO);
   error.data.essential = true;

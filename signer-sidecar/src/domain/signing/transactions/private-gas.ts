@@ -1,4 +1,7 @@
-/** Gas for private transactions. They are never simulated: an estimate would give the plain payload to a node. */
+/**
+ * Gas for private transactions. They are never simulated, because an estimate would give the plaintext payload to a
+ * node.
+ */
 import { toQuantity, ZeroAddress } from 'ethers';
 import { simulatedBy } from '../../../adapters/geth/call-params.ts';
 import { evmVersionOf, missingOpcodeIn, withEvmVersion } from '../../../adapters/geth/evm-version.ts';
@@ -10,21 +13,21 @@ import { intrinsicGas } from '../../accounts/encode.ts';
 import { type ChainFacts, ChainFactsCache } from './chain-facts.ts';
 import { parseTransaction, type TransactionRequest } from './fields.ts';
 
-/** Beside what its bytes cost. What is not used costs nothing and takes no room in a block. */
+/** Gas on top of the intrinsic cost. Unused gas costs nothing and takes no space in a block. */
 const PRIVATE_GAS = 10_000_000n;
-/** A deployment pays this for each byte of the code that it stores. */
+/** A deployment's gas per byte of stored code. */
 const CODE_BYTE_GAS = 200n;
 /** The highest contract size limit that a GoQuorum genesis can set. */
 const MAX_CODE_BYTES = 128 * 1024;
 /** GoQuorum charges intrinsic gas for the 64-byte digest, not for the payload. This digest has the highest cost. */
 export const COSTLIEST_DIGEST = `0x${'ff'.repeat(64)}`;
 
-/** Whether a call is eth_estimateGas for a private transaction, which the gateway answers itself. */
+/** Whether a call is eth_estimateGas for a private transaction, which the gateway handles itself. */
 export function isPrivateEstimate(call: RpcCall): boolean {
   return call.method === 'eth_estimateGas' && Array.isArray(simulatedBy(call)?.privateFor);
 }
 
-/** Answers such estimates with the gas that eth_sendTransaction would choose. */
+/** Serves private estimates with the gas that eth_sendTransaction would choose. */
 export class PrivateEstimates {
   readonly #chain: ChainClient;
   readonly #facts: ChainFactsCache;
@@ -36,7 +39,10 @@ export class PrivateEstimates {
     this.#privates = privates;
   }
 
-  /** @returns a quantity @throws RpcError for fields that eth_sendTransaction would refuse */
+  /**
+   * @returns a hex quantity
+   * @throws RpcError for fields that eth_sendTransaction would refuse
+   */
   async answer(call: RpcCall): Promise<string> {
     // An estimate needs no sender, and the chain id is checked when the transaction is signed.
     const { chainId, from, ...fields } = simulatedBy(call)!;

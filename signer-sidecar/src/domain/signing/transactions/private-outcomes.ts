@@ -17,8 +17,8 @@ import type { PrivateState } from '../../forward/private-state.ts';
 const AT_ONCE = 200;
 
 /**
- * Asks for the receipts of mined private transactions and stores them. Those whose Tessera no node uses any more are left as they are.
- * @throws RpcError when a private state is unavailable; what the others reported is stored
+ * Fetches and stores the receipts of mined private transactions. Skips those whose Tessera no node uses any more.
+ * @throws RpcError if a private state is unavailable, after storing the results of the others
  */
 export async function checkOutcomes(
   store: Queries,
@@ -43,7 +43,7 @@ export async function checkOutcomes(
 export class OutcomeSweep {
   readonly #store: Queries;
   readonly #state: PrivateState;
-  /** By account, the nonce where the next page begins. Transactions without a receipt must not keep later ones waiting. */
+  /** The next page's first nonce, by account. Transactions without a receipt must not block later ones. */
   readonly #next = new Map<string, number>();
 
   constructor(store: Queries, state: PrivateState) {
@@ -74,7 +74,7 @@ export async function checkNow(
   const open = async () =>
     (await uncheckedAmong(store, ids)).filter(({ tessera }) => state.tesseras().includes(tessera));
   let unchecked = await open();
-  // The gateway that saw the block may be a moment ahead of the party.
+  // The gateway that saw the block may be slightly ahead of the node with the private state.
   for (let tries = 0; unchecked.length > 0 && tries < 4; tries += 1) {
     if (tries > 0) await sleep(250);
     try {
@@ -88,8 +88,9 @@ export async function checkNow(
 }
 
 /**
- * eth_getTransactionReceipt in an organization with several Tesseras. The user who sent a private transaction gets its receipt from the
- * Tessera that sent it, at every gateway of the signer. Others get what this gateway's private state has.
+ * Serves eth_getTransactionReceipt in an organization with several Tesseras. At every gateway, the sender of a private
+ * transaction gets its receipt from the Tessera that sent it. Other users get the receipt from this gateway's private
+ * state.
  * @throws RpcError
  */
 export async function receiptFor(store: Queries, state: PrivateState, params: unknown, user: Owner): Promise<unknown> {

@@ -1,4 +1,6 @@
-/** A signer in pods of its own has no node: its repair loop asks the organization's others, through doors with limits. */
+/**
+ * A signer in its own Deployment has no node, so its repair loop queries the nodes' gateways, which limit batch sizes.
+ */
 import { writeFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -62,7 +64,7 @@ const countOf = async (status: string) => {
   return rows.length;
 };
 
-test('more transactions in one block than a door takes in one request: all are seen as mined', async () => {
+test("marks all transactions as mined when a block has more than a gateway's batch limit", async () => {
   await until(async () => (await send()) !== undefined);
   await until(async () => (await countOf('mined')) === 1);
   await chain.rpc('evm_setIntervalMining', [0]);

@@ -1,4 +1,4 @@
-/** What goes wrong between a stored transaction and a block, on a real EVM. */
+/** Tests failures between storing a transaction and mining it, on a real EVM. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -17,13 +17,13 @@ const receiver = `0x${'22'.repeat(20)}`;
 const identity: Identity = { kind: 'token', issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
 const chainConfig = { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' };
 
-/** The node, with faults in what is sent to it. */
+/** Wraps the node and injects faults into sends. */
 class FaultyChain implements ChainClient {
   readonly #upstream: Upstream;
-  /** Answers a raw transaction in place of the node; undefined lets it through. */
+  /** Returns a response in place of the node's, or undefined to let the transaction through. */
   fault: (raw: string) => UpstreamAnswer | undefined = () => undefined;
   sent: string[] = [];
-  /** Characters of the largest request with raw transactions. */
+  /** Size of the largest batch of raw transactions, in characters. */
   largest = 0;
 
   constructor(upstream: Upstream) {
@@ -47,7 +47,7 @@ class FaultyChain implements ChainClient {
   }
 }
 
-/** An HSM with the key of one as 01 and that of the other as 02. */
+/** Combines two HSMs, with the first one's key as 01 and the second one's as 02. */
 function twoKeys(one: MemoryHsm, other: MemoryHsm): HsmClient {
   const keys = [...one.keys(), ...other.keys().map((key) => ({ ...key, id: '02' }))];
   return {
@@ -80,7 +80,7 @@ afterAll(async () => {
   await evm.stop();
 });
 
-/** What the signer noticed; the gap is that of the last look. */
+/** Totals of the signer's reports. `gap` is from the last pass. */
 const noticed = { dropped: 0, foreign: 0, gap: 0 };
 const seen = {
   onReport: (_: unknown, report: RepairReport) => {
@@ -138,7 +138,7 @@ const statusOf = async (hash: string) =>
   (await store.query<{ status: string }>('SELECT status FROM transactions WHERE hash = $1', [hash]))[0]?.status;
 const count = async (block: string) => Number(await evm.rpc('eth_getTransactionCount', [hsm.account.address, block]));
 
-test('a node that is away: the hash is given, and the transaction is sent when the node is back', async () => {
+test('returns the hash while the node is down, and sends the transaction when it is back', async () => {
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
   const hashes = [await send(), await send()];
   expect(await count('pending')).toBe(0);
@@ -148,7 +148,7 @@ test('a node that is away: the hash is given, and the transaction is sent when t
   expect(await count('latest')).toBe(2);
 });
 
-test('a transaction that the pool drops silently is sent again, byte for byte', async () => {
+test('resends the same bytes when the pool silently drops a transaction', async () => {
   chain.fault = (raw) => {
     chain.sent.push(raw);
     return { result: '0x' };
@@ -161,7 +161,7 @@ test('a transaction that the pool drops silently is sent again, byte for byte', 
   await until(() => noticed.dropped > 0);
 });
 
-test('one that was taken, dropped, and cannot be paid any more does not hold up those behind it', async () => {
+test('abandons a dropped transaction that lacks funds, so that later ones are mined', async () => {
   const doomed = new Set<string>();
   chain.fault = (raw) => {
     if (doomed.has(raw)) return { error: { code: -32000, message: 'insufficient funds for gas * price + value' } };
@@ -174,7 +174,7 @@ test('one that was taken, dropped, and cannot be paid any more does not hold up 
   expect(await statusOf(dropped)).toBe('failed');
 });
 
-test('a refusal gives the nonce back, and the idempotency key with it', async () => {
+test('releases the nonce and the idempotency key after a refusal', async () => {
   await mined(await send());
   chain.fault = () => ({ error: { code: -32000, message: 'Gas price not 0' } });
   await expect(send({}, 'key')).rejects.toThrow('Gas price not 0');
@@ -183,7 +183,7 @@ test('a refusal gives the nonce back, and the idempotency key with it', async ()
   expect(Number(transaction.nonce)).toBe(1);
 });
 
-test('refusals in the middle: what is behind them is mined all the same', async () => {
+test('mines later transactions despite refusals in between', async () => {
   chain.fault = (raw) => (raw.includes('dead') ? { error: { code: -32000, message: 'oversized data' } } : undefined);
   const results = await Promise.allSettled(
     Array.from({ length: 12 }, (_, index) =>
@@ -196,7 +196,7 @@ test('refusals in the middle: what is behind them is mined all the same', async 
   await mined(await send());
 });
 
-test('another writer on the account: our transaction takes the next nonce', async () => {
+test('uses the next nonce when another sender took the allocated one', async () => {
   await mined(await send());
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
   const other = await signTransaction(hsm, hsm.account, body, 1);
@@ -207,7 +207,7 @@ test('another writer on the account: our transaction takes the next nonce', asyn
   await until(() => noticed.foreign > 0);
 });
 
-test('two accounts: a transaction in whose place another one was mined is recognised', async () => {
+test('detects a replaced transaction on a signer with two accounts', async () => {
   await signer.stop();
   const second = new MemoryHsm(seed + 100_000);
   const other = { ...second.account, name: 'second', keyId: '02' };
@@ -226,7 +226,7 @@ test('two accounts: a transaction in whose place another one was mined is recogn
   await until(() => noticed.foreign === 1);
 });
 
-test('another writer that is always faster is told to the user', async () => {
+test('reports an error when another sender takes every nonce first', async () => {
   await mined(await send());
   const other = new MemoryHsm(seed);
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
@@ -241,7 +241,7 @@ test('another writer that is always faster is told to the user', async () => {
   });
 });
 
-test('a nonce that was lost from the database is filled, so that those behind it are mined', async () => {
+test('fills a nonce that was lost from the database, so that later transactions are mined', async () => {
   await mined(await send());
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
   const lost = await send();
@@ -256,7 +256,7 @@ test('a nonce that was lost from the database is filled, so that those behind it
   expect(fillers).toHaveLength(1);
 });
 
-test('a gap while the HSM signs nothing: those below it are sent again, and the gap is reported', async () => {
+test('resends transactions below a gap and reports the gap while the HSM cannot sign', async () => {
   await mined(await send());
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
   const [below, lost, behind] = [await send(), await send(), await send()];
@@ -272,9 +272,9 @@ test('a gap while the HSM signs nothing: those below it are sent again, and the 
   await until(() => noticed.gap === 0);
 });
 
-test('large transactions are sent again in requests that a node takes', async () => {
+test("resends large transactions in batches within the node's size limit", async () => {
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
-  // as large as a transaction may be here: 24 of them are more than a node's 5 MiB
+  // The maximum transaction size. 24 of these exceed a node's 5 MiB limit.
   const data = `0x${'00'.repeat(127 * 1024)}`;
   const hashes = await Promise.all(Array.from({ length: 24 }, () => send({ data, gas: '0xfffff' })));
   chain.largest = 0;
@@ -284,7 +284,7 @@ test('large transactions are sent again in requests that a node takes', async ()
   expect(chain.largest).toBeLessThan(5 * 1024 * 1024);
 });
 
-test('looks that keep failing are told, a single one is not', async () => {
+test('warns after five consecutive failed passes, and not earlier', async () => {
   await signer.stop();
   const lines: { level: number; msg: string; times?: number }[] = [];
   const told = pino({ level: 'warn' }, { write: (line: string) => void lines.push(JSON.parse(line)) });
@@ -297,13 +297,13 @@ test('looks that keep failing are told, a single one is not', async () => {
   expect(lines[0]).toMatchObject({ level: 40, msg: expect.stringContaining('pending transactions'), times: 5 });
 });
 
-test('a chain that was set back to before what the database has as mined: it is sent again, and nothing behind it waits', async () => {
+test('resends mined transactions after the chain is rolled back', async () => {
   await mined(await send());
   const copy = await evm.rpc('evm_snapshot');
   const lost = [await send(), await send()];
   for (const hash of lost) await until(async () => (await statusOf(hash)) === 'mined');
   await evm.rpc('evm_revert', [copy]);
-  // the stand-in's clock is set back with it, and stays behind; a node's is the machine's
+  // The revert also sets the stand-in's clock back, whereas a real node uses the host's clock.
   const { timestamp } = (await evm.rpc('eth_getBlockByNumber', ['latest', false])) as { timestamp: string };
   await evm.rpc('evm_increaseTime', [Math.round(Date.now() / 1000 - Number(timestamp))]);
   expect(await count('latest')).toBe(1);
@@ -313,7 +313,7 @@ test('a chain that was set back to before what the database has as mined: it is 
   await until(async () => (await statusOf(lost[1]!)) === 'mined');
 });
 
-test('an HSM that fails is a clear error that can be retried; nothing is stored', async () => {
+test('returns a retryable error and stores nothing when the HSM fails', async () => {
   hsm.before = async () => {
     throw Object.assign(new Error('lost'), { code: 'SESSION_LOST', retryable: true });
   };
@@ -322,7 +322,7 @@ test('an HSM that fails is a clear error that can be retried; nothing is stored'
   expect(Number((await mined(await send())).nonce)).toBe(0);
 });
 
-test('a key of the HSM that is not the one of the account signs nothing', async () => {
+test('refuses to sign when the HSM key does not match the account', async () => {
   const stranger = new MemoryHsm(999_999);
   hsm.keys = () => stranger.keys();
   await expect(send()).rejects.toMatchObject({ data: { hsmCode: 'KEY_MISMATCH', retryable: false } });

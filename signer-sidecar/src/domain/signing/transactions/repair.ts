@@ -1,6 +1,6 @@
 /**
- * Follows every stored transaction to its end: finds out what was mined, sends again byte for byte what was not, in nonce
- * order, and fills gaps. Every sidecar does this; all of it may be done twice without harm.
+ * The repair loop. It records mined transactions, resends the others unchanged in nonce order, and fills nonce gaps.
+ * Every gateway runs it, and all steps are idempotent.
  */
 import type { Logger } from 'pino';
 import type { Outcome } from '../../../adapters/geth/outcome.ts';
@@ -25,24 +25,24 @@ import { reopenLost } from './set-back.ts';
 const LOOK_AT = 1_000;
 const SEND_AT_ONCE = 64;
 const FORGET_KEYS_MS = 3_600_000;
-/** One failure may pass by itself. What fails this often in a row is told, and then about once a minute. */
+/** A single failure may be transient. Warn after this many in a row, and then about once a minute. */
 const TELL_AT = 5;
 const TELL_EVERY = 30;
 const PRIVATE_GRACE = 5;
 
 export interface RepairOptions {
-  /** Between two looks, milliseconds. */
+  /** Interval between passes, in milliseconds. */
   intervalMs: number;
   /**
-   * A `signed` transaction of this age is sent by the loop; younger ones are still in their request's hands. Seconds. Five times that for a
-   * private one: transaction managers have to reach each other first, or give up.
+   * Age at which the loop sends a `signed` transaction. Until then, its request is still sending it. A private
+   * transaction gets five times as long, because the Tesseras must first connect or time out.
    */
   graceSeconds: number;
-  /** A `sent` one that is not mined is sent again after this long. Seconds. */
+  /** Time after which an unmined `sent` transaction is resent. */
   resendSeconds: number;
   /**
-   * One that a node took and dropped, and that is refused now (its account cannot pay any more), is given up at this
-   * age: it would hold up everybody behind it. Seconds.
+   * Age at which a dropped transaction that nodes now refuse, for example for lack of funds, is abandoned. It would
+   * otherwise block all later ones.
    */
   giveUpSeconds: number;
 }
@@ -54,19 +54,19 @@ export const defaultRepair: RepairOptions = {
   giveUpSeconds: 60,
 };
 
-/** What the loop saw at its last look, for metrics. */
+/** The results of one pass, for metrics. */
 export interface RepairReport {
   open: number;
-  /** Of these: found in a block. */
+  /** Number of open transactions that were found in a block. */
   mined: number;
-  /** Given out and not mined: next − latest of the chain. */
+  /** Allocated but unmined nonces: the next nonce minus the chain's transaction count. */
   nonceGap: number;
   oldestSeconds: number;
   resent: number;
-  /** Of these: a node had taken them, and its pool has dropped them without a word. */
+  /** Number of resent transactions that a node had accepted and then silently dropped. */
   dropped: number;
   filled: number;
-  /** Nonces that somebody else's transactions have. */
+  /** Number of nonces used by another sender. */
   foreign: number;
 }
 
@@ -78,9 +78,12 @@ export class Repair {
   readonly #options: RepairOptions;
   readonly #outcomes: OutcomeSweep | undefined;
   readonly #onReport: (account: Account, report: RepairReport) => void;
-  /** By account: seen without a receipt though their nonce is used; believed at the second look. */
+  /**
+   * By account, the transactions that lacked a receipt although their nonce is used. A second pass confirms them as
+   * replaced.
+   */
   readonly #suspects = new Map<string, ReadonlySet<string>>();
-  /** In a row, by account and what was tried. */
+  /** Consecutive failures, by account and step. */
   readonly #failures = new Map<string, number>();
   #foreign = 0;
   #forgotKeysAt = Number.NEGATIVE_INFINITY;
@@ -106,7 +109,7 @@ export class Repair {
     this.#options = options;
   }
 
-  /** Looks now, and again and again until stop(). */
+  /** Runs a pass now, and then periodically until `stop`. */
   start(): void {
     const turn = () => {
       this.#running = this.#all().finally(() => {
@@ -137,7 +140,7 @@ export class Repair {
       if (this.#stopped) return;
       await this.#attempt(account, 'checking pending transactions', async () => {
         let report: RepairReport;
-        // One look per interval would settle at most 500 transactions a second, fewer than a chain mines.
+        // One pass per interval would settle at most 500 transactions a second, fewer than a chain mines.
         do {
           report = await this.look(account);
           this.#onReport(account, report);
@@ -147,7 +150,7 @@ export class Repair {
     }
   }
 
-  /** Does what the next look does again if it fails now. @returns undefined when it failed */
+  /** Runs a step and logs its failure. The next pass retries it. @returns undefined if the step failed */
   async #attempt<T>(account: Account, what: string, work: () => Promise<T>): Promise<T | undefined> {
     const key = `${account.address} ${what}`;
     try {
@@ -163,13 +166,17 @@ export class Repair {
     }
   }
 
-  /** One look at one account. Each step is tried whatever became of the one before: filling a gap takes the HSM, sending does not. */
+  /**
+   * Runs one pass over an account. Each step runs even if an earlier one failed: filling a gap needs the HSM, but
+   * resending does not.
+   */
   async look(account: Account): Promise<RepairReport> {
     const { next, open } = await openTransactions(this.#tools.store, account.address, LOOK_AT);
     if (next === undefined) {
       return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0, foreign: 0 };
     }
-    // one node for this look: another one that is behind has no receipt yet for what this one has mined
+    // Use one node for the whole pass, because a lagging node would lack receipts for nonces that another reports as
+    // used.
     const chain = this.#chain.pinned?.() ?? this.#chain;
     const latest = await count(chain, account);
     this.#foreign = 0;
@@ -193,7 +200,7 @@ export class Repair {
     };
   }
 
-  /** Their nonce is used by a mined transaction: theirs, or another one. @returns how many were mined */
+  /** Marks transactions whose nonce is used on the chain as mined or replaced. @returns the number mined */
   async #settle(chain: ChainClient, account: Account, used: OpenTransaction[]): Promise<number> {
     const receipts = await receiptsOf(chain, used);
     await markMined(
@@ -209,7 +216,10 @@ export class Repair {
     return used.length - missing.length;
   }
 
-  /** A node that did not answer, or came back, may have brought them into a block. */
+  /**
+   * Rechecks abandoned transactions, which a stalled or restarted node may have had mined. @returns the nonces of those
+   * mined
+   */
   async #failed(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
     const failed = await failedBelow(this.#tools.store, account.address, latest);
     const receipts = await receiptsOf(chain, failed);
@@ -248,7 +258,7 @@ export class Repair {
       this.#log.warn({ account: account.address, count: lost }, text);
       return 0;
     }
-    // the pool may hold what the database does not: transactions of another writer
+    // The pool may hold another sender's transactions, which the database lacks.
     const free = await chainNonce(chain, account.address);
     const filled = await fillGaps(this.#tools, account, Math.max(free, latest));
     if (filled.length > 0) this.#log.warn({ account: account.address, nonces: filled }, 'nonce gaps filled');
@@ -273,7 +283,7 @@ export class Repair {
       for (const [index, transaction] of batch.entries()) {
         const outcome = outcomes[index]!;
         if (outcome.kind === 'accepted' && !outcome.known && transaction.status === 'sent') dropped += 1;
-        if (outcome.kind === 'accepted' || outcome.kind === 'taken') continue; // taken: settled when it is mined
+        if (outcome.kind === 'accepted' || outcome.kind === 'taken') continue; // a `taken` nonce is settled once it is mined
         await this.#notAccepted(account, transaction, outcome);
       }
     }
@@ -286,7 +296,10 @@ export class Repair {
     return { resent, dropped };
   }
 
-  /** From here on what their requests are told by a node is not the end of them. Leaves out those that have ended meanwhile. */
+  /**
+   * Marks transactions as followed, so that a refusal seen by their request no longer closes them. Omits those closed
+   * meanwhile.
+   */
   async #followed(due: OpenTransaction[]): Promise<OpenTransaction[]> {
     const open = await markFollowed(
       this.#tools.store,
@@ -295,7 +308,7 @@ export class Repair {
     return due.filter(({ id }) => open.has(id));
   }
 
-  /** Public ones in nonce order in one request, private ones beside them. */
+  /** Sends public transactions as one batch in nonce order, and private ones concurrently. */
   async #send(batch: OpenTransaction[]): Promise<Outcome[]> {
     const open = batch.filter(({ privateSend }) => privateSend === undefined);
     const [sent, privates] = await Promise.all([
@@ -319,13 +332,13 @@ export class Repair {
     const fields = { account: account.address, nonce, hash, reason: outcome.message };
     this.#log.warn(fields, 'the node did not accept a transaction');
     if (outcome.kind !== 'refused') return;
-    // one that a node took, perhaps without an answer, may still be in some pool, so it is given time; whichever is mined then is
-    // found out. A private one waits for the recipients' transaction managers.
+    // Wait before abandoning it. A node may have accepted it without responding and still have it in its pool, and a
+    // private transaction may be waiting for the recipients' Tesseras.
     if ((status === 'sent' || purpose === 'request') && ageSeconds < this.#options.giveUpSeconds) return;
-    // taken from somebody else meanwhile
+    // The node may have received it from another gateway meanwhile.
     if ((await this.#chain.call('eth_getTransactionByHash', [hash])) !== null) return;
     if (purpose === 'request') {
-      // its nonce is filled, and not given to another request: that would be lost if this one is mined after all
+      // The nonce gets a filler and not another request, which would be lost if this transaction were mined after all.
       await endTransaction(this.#tools.store, id, 'failed', outcome.message);
     } else {
       const floor = await chainNonce(this.#chain, account.address);

@@ -1,4 +1,4 @@
-/** What eth_sendTransaction and eth_signTransaction have in common: the request, its account, its intent, its body. */
+/** Request handling shared by eth_sendTransaction and eth_signTransaction. */
 import { hash as digestOf } from 'node:crypto';
 import { privateNotAvailable } from '../../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../../base/intent.ts';
@@ -10,7 +10,7 @@ import { prepare, privateBody } from './prepare.ts';
 
 /**
  * @param repeating the account of the transaction that the request may repeat, which is accepted even if it is retired
- * @throws RpcError when it is malformed, its account is not ours, or database or HSM cannot be used now
+ * @throws RpcError if the request is malformed, its account is unknown, or the database or HSM is unavailable
  */
 export function requested(
   context: SignerContext,
@@ -29,9 +29,9 @@ export function intentOf(method: string, { to, value, data, private: args }: Tra
 }
 
 /**
- * sha256 of what was asked for, whatever the order of its fields; hex. Of a private payload only the length is in it: the
- * hash is stored, and short payloads could be guessed by theirs. Whether a repeated request has the same payload is asked
- * of the transaction manager.
+ * Returns the hex SHA-256 of a request, independent of field order. It covers only the length of a private payload,
+ * because the hash is stored and a short payload could be guessed from it. Tessera compares the payload of a repeated
+ * request.
  */
 export function hashOf(request: TransactionRequest): string {
   const asked = request.private === undefined ? request : { ...request, data: request.data.length };
@@ -47,8 +47,7 @@ export async function refuseLeak({ state }: SignerContext, request: TransactionR
 }
 
 /**
- * All that is known of a transaction before its nonce. The payload of a private one is with the transaction manager then;
- * what is left here is its digest.
+ * Prepares everything but the nonce. A private payload is stored in Tessera and replaced by its digest.
  * @throws RpcError with nothing signed
  */
 export async function prepareFor(

@@ -1,4 +1,7 @@
-/** One request is one transaction, whoever brings it to the chain: two sidecars with one database and one account, on a real EVM. */
+/**
+ * Tests that a request yields one transaction, whichever gateway sends it. Two gateways share a database and an
+ * account, on a real EVM.
+ */
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -25,12 +28,12 @@ let hsm: MemoryHsm;
 let foreign = 0;
 let seed = 5_000;
 const signers: Signer[] = [];
-/** What happens while the first sidecar's node has a raw transaction and does not answer. */
+/** Runs while the first gateway's node holds a raw transaction without responding. */
 let meanwhile: (raw: string) => Promise<unknown>;
-/** What that node says in the end; absent: what the next one does. */
+/** The error that this node finally returns. If absent, the real node responds. */
 let refusal: string | undefined;
 
-/** Of the first sidecar: a node that hangs, and then the next one, which answers. */
+/** The first gateway's chain: a node that stalls before it responds. */
 const hanging: ChainClient = {
   call: (method, params) => upstream.call(method, params),
   batch: async (calls) => {
@@ -101,7 +104,7 @@ const rows = () =>
   );
 const mined = (hash: unknown) => until(async () => (await evm.rpc('eth_getTransactionReceipt', [hash])) !== null);
 
-test("a node hangs, and another sidecar's repair brings the transaction to the chain: it is not signed again", async () => {
+test("does not sign again when another gateway's repair loop sends the transaction during a stall", async () => {
   const first = await start('n1', { chain: hanging });
   await start('n2', { repair: busy });
   meanwhile = () => until(async () => (await rows())[0]?.status === 'mined');
@@ -110,7 +113,7 @@ test("a node hangs, and another sidecar's repair brings the transaction to the c
   expect(foreign).toBe(0);
 });
 
-test("a node refuses what another sidecar's has taken meanwhile: its request is not made to look undone", async () => {
+test('reports success when a node refuses a transaction that another gateway has already sent', async () => {
   const first = await start('n1', { chain: hanging });
   await start('n2', { repair: busy });
   meanwhile = () => until(async () => (await rows())[0]?.status === 'sent');
@@ -123,11 +126,11 @@ test("a node refuses what another sidecar's has taken meanwhile: its request is 
   expect((await rows()).map((row) => row.hash)).toEqual([hash]);
 });
 
-test('a node takes it and does not answer, the next one refuses it: the same request is not mined twice', async () => {
+test('does not duplicate a request that one node accepts silently and the next refuses', async () => {
   const own = new Upstream(evm.url);
   const nodes = new Nodes({ log, tls: () => ({ cert: '', key: '', organizationCa: '', operatorCa: '' }) });
   const asked: string[] = [];
-  // two nodes in order: the first keeps the transaction to itself for now
+  // Two nodes, tried in order. The first holds the transaction without broadcasting it.
   const node = (name: string, batch: ChainClient['batch']) =>
     Object.assign(new KnownNode(name, false, own, ''), {
       up: true,
@@ -158,7 +161,7 @@ test('a node takes it and does not answer, the next one refuses it: the same req
   await own.close();
 });
 
-test('one that was given up and is in a block after all is found, and its request is not made again', async () => {
+test('finds an abandoned transaction that was mined anyway, and does not repeat its request', async () => {
   const signer = await start('n1', { chain: hanging });
   await start('n2', { repair: { ...busy, graceSeconds: 1e6 } });
   let raw = '';
@@ -169,7 +172,7 @@ test('one that was given up and is in a block after all is found, and its reques
   await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
   await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
   expect((await rows()).map(({ status }) => status)).toEqual(['failed', 'failed']);
-  // sidecars of older versions would take a key that is there for one whose transaction was sent
+  // Older gateways would treat a stored key as a sent transaction.
   expect(await store.query("SELECT key FROM idempotency_keys WHERE key = 'order-4'")).toEqual([]);
   const hash = await evm.rpc('eth_sendRawTransaction', [raw]);
   await mined(hash);
@@ -179,7 +182,7 @@ test('one that was given up and is in a block after all is found, and its reques
   expect(await evm.rpc('eth_getTransactionCount', [hsm.account.address, 'pending'])).toBe('0x1');
 });
 
-test("given up while a node that hangs has it: its nonce is nobody else's, and its request is not mined twice", async () => {
+test('neither reuses the nonce nor repeats the request of an abandoned transaction that a node holds', async () => {
   let kept = '';
   let others: 'in pools' | 'mined' = 'in pools';
   const chain: ChainClient = {
@@ -210,7 +213,7 @@ test("given up while a node that hangs has it: its nonce is nobody else's, and i
   expect(await evm.rpc('eth_getTransactionCount', [hsm.account.address, 'pending'])).toBe('0x2');
 });
 
-test('a refusal gives its own nonce back, and not the one before it that a node may still use', async () => {
+test('a refusal releases its own nonce but not an earlier one that a node may still use', async () => {
   const signer = await start('n1', { chain: hanging });
   meanwhile = () => Promise.reject(upstreamUnavailable(new Error('it hangs')));
   await send(signer);
@@ -229,7 +232,7 @@ test('a refusal gives its own nonce back, and not the one before it that a node 
 });
 
 test.each([undefined, 'order-1'])(
-  'a node takes it, does not answer, and nobody has marked it as mined yet: not signed again (Idempotency-Key: %s)',
+  'does not sign again when a stalled node has mined the transaction (Idempotency-Key: %s)',
   async (key) => {
     const first = await start('n1', { chain: hanging });
     meanwhile = async (raw) => mined(await evm.rpc('eth_sendRawTransaction', [raw]));
@@ -241,7 +244,7 @@ test.each([undefined, 'order-1'])(
   },
 );
 
-test("somebody else's transaction has the nonce, and another sidecar has seen that: signed once more", async () => {
+test('signs again after another gateway sees that a foreign transaction took the nonce', async () => {
   const first = await start('n1', { chain: hanging });
   await start('n2', { repair: { ...busy, graceSeconds: 1e6 } });
   meanwhile = async () => {
@@ -265,7 +268,7 @@ test("somebody else's transaction has the nonce, and another sidecar has seen th
   expect(foreign).toBe(1);
 });
 
-test('a private request that is repeated while the transaction manager is away: the first one is named, not denied', async () => {
+test('names the first transaction when a private request is repeated while Tessera is down', async () => {
   let away = false;
   const manager = { digest: `0x${'ab'.repeat(64)}`, manager: 'alpha-tessera' };
   const signer = await start('n1', {
@@ -290,7 +293,7 @@ test('a private request that is repeated while the transaction manager is away: 
   expect(await rows()).toHaveLength(1);
 });
 
-test('a repeated nonce is "already known" at every sidecar while it is pending, and "too low" once it is mined', async () => {
+test('a repeated nonce is "already known" at every gateway while pending, and "too low" once mined', async () => {
   const paused = await TestChain.start('istanbul', ['--no-mining']);
   const chain = new Upstream(paused.url);
   onTestFinished(() => chain.close().then(() => paused.stop()));
@@ -313,7 +316,7 @@ test('a nonce that arrives early waits for the one before it', async () => {
   const signer = await start('n1');
   const query = store.query.bind(store);
   let earlier: Promise<string> | undefined;
-  // The first nonce is sent when the second one has been found early.
+  // Send the first nonce only after the second has been found to be early.
   const spy = vi.spyOn(store, 'query').mockImplementation(async (sql, ...rest) => {
     if (sql === 'SELECT next FROM nonces WHERE address = $1') {
       earlier ??= send(signer, { nonce: '0x0' });
@@ -327,11 +330,14 @@ test('a nonce that arrives early waits for the one before it', async () => {
   await expect(send(signer, { nonce: '0x3' })).rejects.toThrow('nonce too high');
 });
 
-test.each(['byzantium', 'petersburg', 'berlin', 'shanghai'])('a send names evmVersion %s', async (fork) => {
-  const other = await TestChain.start(fork);
-  const chain = new Upstream(other.url);
-  onTestFinished(() => chain.close().then(() => other.stop()));
-  const signer = await start('n1', { chain });
-  const tload = send(signer, { to: undefined, data: '0x60005c' });
-  await expect(tload).rejects.toMatchObject({ data: { evmVersion: fork } });
-});
+test.each(['byzantium', 'petersburg', 'berlin', 'shanghai'])(
+  'a missing-opcode error names evmVersion %s',
+  async (fork) => {
+    const other = await TestChain.start(fork);
+    const chain = new Upstream(other.url);
+    onTestFinished(() => chain.close().then(() => other.stop()));
+    const signer = await start('n1', { chain });
+    const tload = send(signer, { to: undefined, data: '0x60005c' });
+    await expect(tload).rejects.toMatchObject({ data: { evmVersion: fork } });
+  },
+);

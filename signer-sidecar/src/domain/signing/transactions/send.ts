@@ -16,8 +16,8 @@ import { hashOf, intentOf, requested } from './request.ts';
 import { prepareInTurn } from './simulate.ts';
 
 /**
- * @returns the transaction once it is signed and stored, be it at the node yet or not
- * @throws RpcError with no nonce used, except outcome_unknown
+ * @returns the transaction once it is signed and stored, whether or not a node has it yet
+ * @throws RpcError. No nonce was used, unless the reason is `outcome_unknown`.
  */
 export async function sendTransaction(
   context: SignerContext,
@@ -29,9 +29,9 @@ export async function sendTransaction(
 }
 
 export interface SendOptions {
-  /** Refuses, under the account's lock, what the account does not have after all that is on its way. */
+  /** Refuses a transaction that exceeds the balance net of pending transactions. Checked under the account's lock. */
   checkFunds?: boolean;
-  /** Asked for a request that was not made before, once it is allowed; may refuse. */
+  /** Called for a new request after authorization. May refuse it. */
   before?: () => Promise<void>;
   /** Marks a private transaction as a token transfer, so that its outcome can be reported. */
   isTransfer?: boolean;
@@ -88,7 +88,7 @@ export async function sendRequest(
     const body = admitted();
     const unsigned = unsignedTransaction(body, nonce);
 
-    // 3. Audit. The entry is committed before the HSM is asked (ADR 0025).
+    // 3. Audit. The entry is committed before the HSM is called (ADR 0025).
     const entry = auditEntry(withRules(origin, rules), account, unsigned.digest, transactionPurpose(body, nonce));
     await allocation.audit(entry);
 
@@ -98,7 +98,7 @@ export async function sendRequest(
     // 5. Store. Only this commit uses up the nonce.
     const stored = await allocation.store();
 
-    // 6. Send. If the node refuses the transaction, its nonce is given back.
+    // 6. Send. If the node refuses the transaction, its nonce is released.
     if ((await deliver(context, account, stored, attempt)) === 'done') return stored;
   }
 }

@@ -1,4 +1,4 @@
-/** Large transactions, at a node that takes requests up to a size, as GoQuorum does. */
+/** Tests large transactions against a node with GoQuorum's request size limit. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ import { inBatches } from './batches.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
 
 const GOQUORUM_LIMIT = 5 * 1024 * 1024;
-/** As large as pools take them: 128 KiB. */
+/** A transaction of the pool's maximum size, 128 KiB. */
 const large = (index: number) =>
   `0x${index
     .toString(16)
@@ -57,14 +57,14 @@ beforeEach(() => {
   requests = 0;
 });
 
-test('64 at once get to the node, in order, in requests that it takes', async () => {
+test('sends 64 large transactions in order, in batches within the size limit', async () => {
   const outcomes = await sendRaw(chain, all);
   expect(outcomes).toEqual(all.map(() => ({ kind: 'accepted', known: false })));
   expect(taken).toEqual(all);
   expect(requests).toBe(inBatches(all).length);
 });
 
-test('a node that takes less: smaller requests until they fit, and it does not count as down', async () => {
+test('splits batches for a node with a lower limit and keeps the node marked up', async () => {
   limit = 600_000;
   const outcomes = await sendRaw(chain, all.slice(0, 7));
   expect(outcomes).toHaveLength(7);
@@ -72,7 +72,7 @@ test('a node that takes less: smaller requests until they fit, and it does not c
   expect(node.up).toBe(true);
 });
 
-test('one that is too large by itself is refused, and does not hold up the others', async () => {
+test('refuses a single oversized transaction without blocking the others', async () => {
   limit = 600_000;
   const outcomes = await sendRaw(chain, [all[0]!, `0x${'ee'.repeat(limit)}`, all[1]!]);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['accepted', 'refused', 'accepted']);
@@ -80,7 +80,7 @@ test('one that is too large by itself is refused, and does not hold up the other
   expect(node.up).toBe(true);
 });
 
-test('when a node stops answering, what was not sent is sent later', async () => {
+test('defers the remaining transactions when the node stops responding', async () => {
   let asked = 0;
   const dying: ChainClient = {
     ...chain,
@@ -98,7 +98,7 @@ test('when a node stops answering, what was not sent is sent later', async () =>
   expect(asked).toBe(2);
 });
 
-test('batches: every transaction once, in order; small ones together, one that is too long alone', () => {
+test('inBatches keeps the order, groups small transactions and isolates an oversized one', () => {
   const raws = ['0x01', '0x02', `0x${'00'.repeat(3_000_000)}`, '0x03'];
   expect(inBatches(raws)).toEqual([raws.slice(0, 2), [raws[2]], [raws[3]]]);
   expect(inBatches([])).toEqual([]);
@@ -106,9 +106,9 @@ test('batches: every transaction once, in order; small ones together, one that i
 });
 
 test.each([
-  ['hangs up once, as when its pod is replaced', 1, 'accepted', 2],
-  ['is away', 9, 'refused', 3],
-])('a private transaction while the transaction manager of the node %s', async (_, failures, kind, tries) => {
+  ['drops the connection once', 1, 'accepted', 2],
+  ['is down', 9, 'refused', 3],
+])("retries a private transaction when the node's Tessera %s", async (_, failures, kind, tries) => {
   const message =
     'unable to submit request (method:POST,path:/sendsignedtx). Cause: Post "https://tessera:9101/sendsignedtx": EOF';
   let asked = 0;
@@ -117,7 +117,7 @@ test.each([
   expect(asked).toBe(tries);
 });
 
-test('a private transaction that its transaction manager refuses is not tried again', async () => {
+test('does not retry a private transaction that Tessera refuses', async () => {
   let asked = 0;
   const send = async () => {
     asked += 1;

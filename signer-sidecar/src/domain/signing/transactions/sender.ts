@@ -1,4 +1,4 @@
-/** Brings stored transactions to the node, in nonce order, several in one request. */
+/** Sends stored transactions to the node in batches, in nonce order. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
@@ -13,9 +13,9 @@ import { inBatches } from './batches.ts';
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;
 
-/** Brings private transactions to a node that has their transaction manager. */
+/** Sends private transactions to a node that uses their Tessera. */
 export interface PrivateSender {
-  /** @throws RpcError when none is at hand */
+  /** @throws RpcError if no such node is available */
   send(raw: string, send: PrivateSend): Promise<UpstreamAnswer>;
 }
 
@@ -40,9 +40,10 @@ export class Sender {
     this.#log = log;
   }
 
-  /** Never rejects: a node that does not answer is the outcome `later`. */
+  /** Never rejects. An unresponsive node gives the outcome `later`. */
   send(address: string, transaction: StoredTransaction): Promise<Outcome> {
-    // not in line: its transaction manager speaks to those of all recipients first, and pools wait for a nonce
+    // Private transactions skip the queue. Tessera must first contact all recipients, and the pool tolerates
+    // out-of-order nonces.
     if (transaction.privateSend !== undefined) return this.#sendPrivate(transaction, transaction.privateSend);
     const queue = this.#queues.get(address) ?? { waiting: [], running: false };
     this.#queues.set(address, queue);
@@ -60,7 +61,7 @@ export class Sender {
 
   async #run(queue: { waiting: Waiting[]; running: boolean }): Promise<void> {
     queue.running = true;
-    await Promise.resolve(); // those stored in the same commit get into the same request
+    await Promise.resolve(); // lets transactions from the same commit join this batch
     while (queue.waiting.length > 0) {
       const batch = queue.waiting.splice(0, MAX_BATCH).sort((a, b) => a.transaction.nonce - b.transaction.nonce);
       const outcomes = await sendRaw(
@@ -74,7 +75,7 @@ export class Sender {
     queue.running = false;
   }
 
-  /** Written a little later and together; when it is lost, the transaction is sent once more, which does no harm. */
+  /** Marks transactions as sent, in delayed batches. A lost update only causes a harmless resend. */
   #mark(ids: string[]): void {
     if (ids.length === 0) return;
     this.#toMark.push(...ids);
@@ -90,15 +91,15 @@ export class Sender {
     });
   }
 
-  /** Resolves when what was sent is marked. */
+  /** Resolves when all sent transactions are marked. */
   async drain(): Promise<void> {
     await this.#marking;
   }
 }
 
 /**
- * Sends raw transactions in this order, in as many requests as it takes. Never rejects: when a request is not answered, the rest is not
- * sent either, as it would wait for the nonces before it.
+ * Sends raw transactions in order, in as many batches as needed. Never rejects. If a batch gets no response, the rest
+ * is not sent, because it would wait for the earlier nonces.
  */
 export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
@@ -121,13 +122,15 @@ export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outco
 }
 
 /**
- * GoQuorum's words when it did not get through to its transaction manager. One that is restarted hangs up on connections that were kept, and
- * its second pod, or the next one, answers a moment later; no pool has the transaction then.
+ * GoQuorum's error when it cannot reach Tessera, in which case no pool has the transaction. A restarting Tessera drops
+ * kept-alive connections, and another of its pods responds a moment later.
  */
 const HUNG_UP = /unable to submit request/i;
 const MANAGER_TRIES = 3;
 
-/** Never rejects. @param pauseMs before another try, where the node did not get through to its transaction manager */
+/**
+ * Sends a private transaction. Never rejects. @param pauseMs delay before a retry if the node could not reach Tessera
+ */
 export async function sendPrivate(
   privates: PrivateSender | undefined,
   raw: string,

@@ -1,4 +1,4 @@
-/** Sends that follow other sends, a policy change or a key rotation. The stand-in node mines only when a test says so. */
+/** Tests sends that follow other sends, a policy change or a key rotation. The stand-in node mines only on demand. */
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { Transaction, toQuantity } from 'ethers';

@@ -1,4 +1,4 @@
-/** A chain that came back from a copy may be older than the signer's database. */
+/** Handles a chain that was restored from a backup and is older than the signer's database. */
 
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
@@ -8,11 +8,11 @@ import { minedBeyond, reopen } from '../../../adapters/store/transactions.ts';
 const AT_ONCE = 1_000;
 
 /**
- * Opens transactions again whose blocks are gone: those behind them would wait for their nonces for ever. A node that is behind shows the
- * same, so only one with a recent block is believed, and only about transactions that ended a while ago.
- * @param latest number of transactions that the account has on the chain
- * @param seconds age of a recent block at most, and of such an end at least
- * @returns how many are to be sent again
+ * Reopens transactions whose blocks are gone, because later ones would wait for their nonces forever. A lagging node
+ * looks the same, so this requires a recent head block and considers only transactions mined a while ago.
+ * @param latest the account's transaction count on the chain
+ * @param seconds maximum age of the head block, and minimum time since a transaction was mined
+ * @returns the number of reopened transactions
  */
 export async function reopenLost(
   store: Store,

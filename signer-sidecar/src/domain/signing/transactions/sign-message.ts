@@ -1,4 +1,4 @@
-/** eth_sign, personal_sign and eth_signTypedData_v4: signatures that are no transactions. */
+/** Message signing: eth_sign, personal_sign and eth_signTypedData_v4. */
 
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -11,7 +11,7 @@ import { parseMessage, parseTypedData, personalDigest } from './messages.ts';
 
 /**
  * eth_sign and personal_sign (EIP-191).
- * @returns r, s, v: 65 bytes, 0x and hex
+ * @returns r, s and v: 65 bytes, hex with 0x
  * @throws RpcError
  */
 export async function signMessage(
@@ -29,8 +29,8 @@ export async function signMessage(
 }
 
 /**
- * eth_signTypedData_v4 (EIP-712); the domain's chain must be this one.
- * @returns r, s, v: 65 bytes, 0x and hex
+ * eth_signTypedData_v4 (EIP-712). The domain's chain must be this one.
+ * @returns r, s and v: 65 bytes, hex with 0x
  * @throws RpcError
  */
 export async function signTypedData(context: SignerContext, params: unknown, caller: Caller): Promise<string> {

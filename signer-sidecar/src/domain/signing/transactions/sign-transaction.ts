@@ -1,4 +1,4 @@
-/** eth_signTransaction: signs, sends nothing, gives out no nonce. */
+/** eth_signTransaction: signs without sending or allocating a nonce. */
 
 import type { Caller } from '../../../base/caller.ts';
 import { invalidParams } from '../../../base/errors.ts';
@@ -10,8 +10,9 @@ import { intentOf, requested } from './request.ts';
 import { prepareInTurn } from './simulate.ts';
 
 /**
- * A private one has its payload with the transaction manager, and is sent with eth_sendRawPrivateTransaction.
- * @returns the raw transaction, 0x and hex
+ * Signs a transaction. A private one has its payload stored in Tessera, and must be sent with
+ * eth_sendRawPrivateTransaction.
+ * @returns the raw transaction, hex with 0x
  * @throws RpcError
  */
 export async function signTransactionOnly(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
@@ -28,10 +29,10 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
   const reauthorize = () => authorize(context, caller, account, intent);
   const { body: estimated, withHeadroomAt } = await prepareInTurn(context, request, caller, { reauthorize });
   const larger = withHeadroomAt(nonce);
-  // The whole gas limit counts against the daily limit for good, so headroom is added only where it is free.
+  // The whole gas limit is charged to the daily limit without a refund, so headroom is added only where gas is free.
   const body = larger !== undefined && costOf(larger) === costOf(estimated) ? larger : estimated;
   const unsigned = unsignedTransaction(body, nonce);
-  // whoever has the signed bytes can send them, so what they take counts for the day like that of what is sent here
+  // Anyone with the signed bytes can send them, so their cost counts against the daily limit like a send.
   const priced = { ...intent, cost: costOf(body) };
   const rules = (await context.policies?.spend(caller, account, priced)) ?? [];
   const purpose = transactionPurpose(body, nonce);

@@ -1,4 +1,4 @@
-/** The signer of a door: its parts, their life, and which action answers which method. */
+/** A gateway's signer: wires its components, manages their lifecycle and dispatches JSON-RPC methods. */
 
 import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
@@ -43,10 +43,10 @@ import { MinedNonces } from './unmined.ts';
 const BIND_RETRY_MS = 2_000;
 const ANCHOR_LOOK_MS = 15_000;
 
-/** For metrics. */
+/** Audit callbacks for metrics. */
 export interface AuditEvents {
   entries?(entries: AuditEntry[]): void;
-  /** The last checkpoint there is, seconds since 1970. */
+  /** Reports the time of the latest checkpoint, in seconds since 1970. */
   checkpoint?(seconds: number): void;
   failure?(what: 'entry' | 'checkpoint'): void;
 }
@@ -62,32 +62,32 @@ export interface SignerParts {
   hsm: HsmClient;
   store: Store;
   chain: ChainClient;
-  /** The way to transaction managers; absent: there are no private transactions. */
+  /** Access to Tessera. Without it, private transactions are refused. */
   privates?: (PayloadKeeper & PrivateSender) | undefined;
-  /** The chain with the organization's private state; absent: there is none. */
+  /** Access to the organization's private state, if it has any. */
   state?: PrivateState | undefined;
   log: Logger;
-  /** Absent: every user may have everything signed. */
+  /** Without policies, every user may sign anything. */
   policies?: PolicyEngine | undefined;
   onRefusal?: (rule: string) => void;
-  /** Asked in this order before anything is signed, after the policies. */
+  /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
-  /** How often it is looked whether an anchor is due. */
+  /** Interval of the check for a due anchor. */
   anchorLookMs?: number;
-  /** The key that signs the audit log's checkpoints; absent: the one of the first account. */
+  /** The key that signs audit checkpoints. Default: the first account's key. */
   checkpointKey?: CheckpointKey;
   onAudit?: AuditEvents;
   onSignature?: (purpose: SignaturePurpose, seconds: number, ok: boolean) => void;
   onReport?: (account: Account, report: RepairReport) => void;
-  /** Nonces of an account that somebody else has used. */
+  /** Called when another sender has used nonces of an account. */
   onForeign?: (address: string, count: number) => void;
 }
 
 export class Signer {
   readonly accounts: Accounts;
-  /** What actions beyond JSON-RPC (REST) work with. */
+  /** Exposed for the REST handlers. */
   readonly context: SignerContext;
   readonly #parts: SignerParts;
   readonly #facts: ChainFactsCache;
@@ -97,7 +97,7 @@ export class Signer {
   readonly #recovery: FailoverRecovery | undefined;
   readonly #checkpoints: Checkpointer;
   readonly #anchors: Anchorer | undefined;
-  /** Set when the database knows these accounts on another chain. */
+  /** Set if the database binds these accounts to another chain. */
   #refusal: Error | undefined;
   #bound = false;
   #lastError: string | undefined;
@@ -168,7 +168,7 @@ export class Signer {
     };
   }
 
-  /** Binds the accounts as soon as the database is there, then looks after unfinished transactions. Returns at once. */
+  /** Returns immediately. Once the database is ready, binds the accounts and starts the background loops. */
   start(): void {
     void this.#bind();
   }
@@ -269,7 +269,7 @@ export class Signer {
     if (this.#refusal !== undefined) throw internalError(this.#refusal);
     if (!this.#bound || !store.ready())
       throw databaseUnavailable(new Error(store.lastError() ?? 'the accounts are not yet registered in the database'));
-    // nobody logged in: the session that comes with the request will do that
+    // An idle token is usable, because the request's session will log in.
     if (!hsm.ready() && hsm.idle?.() !== true)
       throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
   }
@@ -284,7 +284,7 @@ export class Signer {
     const keys = new Map(hsm.keys().map((key) => [key.id.toLowerCase(), key.address.toLowerCase()]));
     const loggedIn = hsm.ready();
     const idle = hsm.idle?.() === true;
-    // before the first login nobody has seen the keys: what the configuration says of them has to do
+    // The keys cannot be read before the first login, so trust the configuration until then.
     const unseen = idle && keys.size === 0;
     const accounts = this.accounts.list().map(({ name, address, keyId }) => {
       const known = unseen || keys.get(keyId.toLowerCase()) === address;
@@ -313,7 +313,9 @@ export class Signer {
     };
   }
 
-  /** Ends the repair loop and waits until what was sent is marked. HSM and database are the caller's to stop. */
+  /**
+   * Stops the background loops and waits until sent transactions are marked. The caller stops the HSM and the database.
+   */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#anchors?.stop();

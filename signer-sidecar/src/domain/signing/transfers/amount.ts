@@ -1,11 +1,11 @@
-/** Amounts as text, never as floating point. */
+/** Parses decimal amounts without floating point. */
 import { invalidParams } from '../../../base/errors.ts';
 
 const LIMIT = 1n << 256n;
 
 /**
- * @param text whole base units, or with `decimals` units of a token such as `12.5`
- * @param decimals how many digits may stand behind the point; absent: base units
+ * @param text whole base units, or token units such as `12.5` if `decimals` is given
+ * @param decimals the token's number of decimal places
  * @returns base units
  * @throws RpcError that names the field
  */

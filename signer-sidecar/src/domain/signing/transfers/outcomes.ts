@@ -1,4 +1,7 @@
-/** Whether mined ERC-20 transfers moved tokens. A token can refuse without reverting, so only its events show the outcome. */
+/**
+ * Determines whether mined ERC-20 transfers moved tokens. A token can refuse without reverting, so only its events show
+ * the outcome.
+ */
 import { Transaction } from 'ethers';
 import { cameTo, type Log, movedFrom, transferRecipient } from '../../../adapters/geth/erc20.ts';
 import { askInParts } from '../../../adapters/geth/receipts.ts';
@@ -22,7 +25,7 @@ interface Transfer {
 
 /**
  * @returns outcomes by transaction id, for the mined token transfers among `views`
- * @throws when the database does not answer
+ * @throws if the database is unavailable
  */
 export async function transferOutcomes(
   { store, chain, state }: SignerContext,
@@ -30,7 +33,7 @@ export async function transferOutcomes(
 ): Promise<Map<string, TransferOutcome>> {
   const mined = new Map(views.filter((view) => view.state === 'mined').map((view) => [view.id, view]));
   const outcomes = new Map<string, TransferOutcome>();
-  /** By the Tessera that has their receipts; undefined for public transfers. */
+  /** Successful transfers by the Tessera that has their receipts. The key is undefined for public transfers. */
   const succeeded = new Map<string | undefined, Transfer[]>();
   for (const { id, raw, privateSend } of await shortTransactions(store, [...mined.keys()])) {
     const { to, data } = Transaction.from(raw);
@@ -52,7 +55,7 @@ export async function transferOutcomes(
   return outcomes;
 }
 
-/** An entry is undefined if no node has its receipt now. */
+/** Fetches each transfer's logs. An entry is undefined if no node has its receipt now. */
 async function logsOf(chain: ChainClient, transfers: readonly Transfer[]): Promise<(Log[] | undefined)[]> {
   const calls = transfers.map(({ view }) => ({ method: 'eth_getTransactionReceipt', params: [view.hash] }));
   const answers = await askInParts(chain, calls).catch(() => []);

@@ -1,4 +1,4 @@
-/** The password in a transfer's body opens what a header would open. */
+/** Tests that a password in a transfer's body works like one in a header. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -57,7 +57,7 @@ const ask = (more: object, access?: AccessProof) =>
     caller(access),
   );
 
-test('it is shown to those who open the credential', async () => {
+test('passes the password in the body, or the session, to the authorizers', async () => {
   await expect(ask({ password: 'correct horse' })).rejects.toThrow('stop here');
   expect(shown.at(-1)).toEqual({ kind: 'password', password: 'correct horse' });
   const session: AccessProof = { kind: 'session', secret: 'x'.repeat(30) };
@@ -65,7 +65,7 @@ test('it is shown to those who open the credential', async () => {
   expect(shown.at(-1)).toEqual(session);
 });
 
-test('a header and the body together are refused, and nothing is repeated', async () => {
+test('refuses a password in both header and body, without echoing either', async () => {
   const before = shown.length;
   const error = await ask({ password: 'correct horse' }, { kind: 'password', password: 'battery staple' }).catch(
     (e) => e,

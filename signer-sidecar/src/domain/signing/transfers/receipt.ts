@@ -1,4 +1,4 @@
-/** Waits for a transaction's end, and finds out why one reverted. */
+/** Waits for a transaction's outcome, and finds the reason for a revert. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../../adapters/geth/erc20.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
@@ -11,21 +11,21 @@ export interface Receipt {
   ok: boolean;
   gasUsed: bigint;
   logs: Log[];
-  /** What the call returned, where the node keeps that. */
+  /** The revert data, if the node stores it. */
   revertReason?: string | undefined;
 }
 
 export type Ending =
   | { kind: 'mined'; receipt: Receipt }
-  /** Given up, or another transaction has its nonce. */
+  /** The transaction was abandoned or replaced. */
   | { kind: 'ended'; transaction: TransactionView }
   | { kind: 'pending' };
 
 const LOOK_MS = 250;
-/** The database is looked at less often: that a transaction will never be mined is rare. */
+/** The database is checked only once per this many polls, because abandoned transactions are rare. */
 const LOOKS_A_ROW = 8;
 
-/** @param deadline milliseconds, of performance.now() */
+/** @param deadline in milliseconds of performance.now() */
 export async function waitForEnd(
   { chain, store }: { chain: ChainClient; store: Store },
   { id, hash }: { id: string; hash: string },
@@ -33,7 +33,7 @@ export async function waitForEnd(
   stopWaiting?: AbortSignal,
 ): Promise<Ending> {
   for (let look = 0; ; look += 1) {
-    // a node that is away for now, or hangs: nobody waits for it longer than he said
+    // An unavailable or hung node must not delay the response beyond the caller's deadline.
     const receipt = await before(deadline, receiptOf(chain, hash)).catch(() => undefined);
     if (receipt !== undefined) return { kind: 'mined', receipt };
     if (look % LOOKS_A_ROW === LOOKS_A_ROW - 1) {
@@ -49,7 +49,7 @@ export async function waitForEnd(
   }
 }
 
-/** @param deadline milliseconds, of performance.now(); at least one look is given a moment */
+/** @param deadline in milliseconds of performance.now(). `work` always gets at least one poll interval. */
 async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   const given = new AbortController();
   const ms = Math.max(deadline - performance.now(), LOOK_MS);
@@ -64,7 +64,7 @@ async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   }
 }
 
-/** Undefined while there is none. */
+/** Fetches a receipt, or undefined if there is none yet. */
 export async function receiptOf(chain: ChainClient, hash: string): Promise<Receipt | undefined> {
   const found = (await chain.call('eth_getTransactionReceipt', [hash])) as {
     blockNumber: string;
@@ -84,8 +84,8 @@ export async function receiptOf(chain: ChainClient, hash: string): Promise<Recei
 }
 
 /**
- * Why a mined transaction reverted: as the node keeps it, or by running it again on the state before its block. What stood before
- * it in the block is missing from that state, so it may not revert there; then nothing is known.
+ * Finds why a mined transaction reverted, from the receipt or by replaying it on the previous block's state. That state
+ * lacks the earlier transactions of the same block, so the replay may succeed and give no reason.
  * @param payload calldata of a private transaction
  */
 export async function whyReverted(
@@ -104,7 +104,7 @@ export async function whyReverted(
     await chain.call('eth_call', [call, `0x${Math.max(receipt.blockNumber - 1, 0).toString(16)}`]);
     return { kind: 'silent' };
   } catch (error) {
-    // that it reverted is known, whether a node can say now why or not
+    // The revert itself is certain, even if no node can give the reason now.
     return (error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined) ?? { kind: 'silent' };
   }
 }

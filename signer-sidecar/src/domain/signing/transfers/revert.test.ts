@@ -19,11 +19,11 @@ test.each<[unknown, object]>([
   ['0x', { kind: 'silent' }],
   ['0xabc', { kind: 'silent' }],
   [undefined, { kind: 'silent' }],
-])('%#', (data, expected) => {
+])('decodes revert data, case %#', (data, expected) => {
   expect(decodeRevert(data)).toMatchObject(expected);
 });
 
-test('of a node: data beside the message, or within it; another error is none', () => {
+test('revertOf reads direct or nested error data, and ignores other errors', () => {
   expect(revertOf({ code: 3, message: 'execution reverted: no', data: error('no') })).toEqual({
     kind: 'error',
     message: 'no',
@@ -35,7 +35,7 @@ test('of a node: data beside the message, or within it; another error is none', 
   expect(revertOf({ code: -32000, message: 'header not found' })).toBeUndefined();
 });
 
-test('errors that tokens share have their name and arguments', () => {
+test('decodes the name and arguments of well-known token errors', () => {
   const short = id('ERC20InsufficientBalance(address,uint256,uint256)').slice(0, 10);
   const sender = `0x${'ab'.repeat(20)}`;
   const revert = decodeRevert(short + abi.encode(['address', 'uint256', 'uint256'], [sender, 5, 7]).slice(2));
@@ -46,12 +46,12 @@ test('errors that tokens share have their name and arguments', () => {
   });
   expect(revertText(revert)).toBe(`ERC20InsufficientBalance(sender ${sender}, balance 5, needed 7)`);
   expect(revertText(decodeRevert(id('EnforcedPause()').slice(0, 10)))).toBe('EnforcedPause()');
-  // its selector, and other bytes
+  // A known selector followed by other bytes.
   expect(decodeRevert(`${short}01`)).toEqual({ kind: 'custom', selector: short, data: `${short}01` });
   expect(revertText(decodeRevert('0xdeadbeef'))).toBe('custom error 0xdeadbeef');
 });
 
-test('what came to a receiver is what its token says, and no other', () => {
+test("sums only the token's own Transfer events to the receiver", () => {
   const topic = id('Transfer(address,address,uint256)');
   const word = (byte: string) => `0x${'00'.repeat(12)}${byte.repeat(20)}`;
   const [token, receiver] = [`0x${'cc'.repeat(20)}`, `0x${'11'.repeat(20)}`];

@@ -1,17 +1,14 @@
-/** Why a call reverted, from what it returned: Solidity's Error(string) and Panic(uint256), or a custom error as bytes. */
+/** Decodes revert data: Solidity's Error(string) and Panic(uint256), or a custom error. */
 import { AbiCoder, Interface } from 'ethers';
 
 export type Revert =
   /** `require(false, message)` or `revert(message)`. */
   | { kind: 'error'; message: string }
-  /** The compiler's own checks. */
+  /** A check inserted by the compiler. */
   | { kind: 'panic'; code: string; message: string }
-  /**
-   * An error that the contract defines: its selector and all bytes, 0x and hex; one of those that most tokens share also by name,
-   * with its arguments as text.
-   */
+  /** A custom error, with selector and data as hex with 0x. Well-known token errors also have a name and arguments. */
   | { kind: 'custom'; selector: string; data: string; name?: string; arguments?: Record<string, string> }
-  /** It says nothing. */
+  /** A revert without a reason. */
   | { kind: 'silent' }
   | { kind: 'out-of-gas' };
 
@@ -35,8 +32,8 @@ const panics: Record<string, string> = {
 };
 
 /**
- * Errors that tokens share: ERC-6093 (https://eips.ethereum.org/EIPS/eip-6093), and those of the contracts that most are built with, for
- * pausing, owners, roles and re-entrance.
+ * Well-known token errors: ERC-6093 (https://eips.ethereum.org/EIPS/eip-6093), and those of common base contracts for
+ * pausing, ownership, roles and reentrancy.
  */
 const shared = new Interface([
   'error ERC20InsufficientBalance(address sender, uint256 balance, uint256 needed)',
@@ -63,11 +60,11 @@ function named(data: string): { name?: string; arguments?: Record<string, string
     const values = found.fragment.inputs.map(({ name }, at) => [name, String(found.args[at]).toLowerCase()]);
     return { name: found.name, arguments: Object.fromEntries(values) };
   } catch {
-    return {}; // another error whose selector is the same
+    return {}; // another error with the same selector
   }
 }
 
-/** @param data what the call returned, 0x and hex; anything else counts as nothing */
+/** @param data the return data as hex with 0x. Anything else counts as no reason. */
 export function decodeRevert(data: unknown): Revert {
   if (typeof data !== 'string' || !/^0x([0-9a-fA-F]{2})+$/.test(data)) return { kind: 'silent' };
   const selector = data.slice(0, 10).toLowerCase();
@@ -82,12 +79,12 @@ export function decodeRevert(data: unknown): Revert {
       return { kind: 'panic', code, message: panics[code] ?? 'unknown panic' };
     }
   } catch {
-    // bytes that only begin like one of the two
+    // The selector matches but the data does not, so treat it as a custom error.
   }
   return { kind: 'custom', selector, data: data.slice(0, MAX_DATA).toLowerCase(), ...named(data) };
 }
 
-/** One line for people. */
+/** Formats a revert as one readable line. */
 export function revertText(revert: Revert): string {
   switch (revert.kind) {
     case 'error':
@@ -106,7 +103,7 @@ export function revertText(revert: Revert): string {
   }
 }
 
-/** The revert in a node's error to eth_call or eth_estimateGas; undefined when the error says something else. */
+/** Extracts the revert from a node's error for eth_call or eth_estimateGas. Undefined for any other error. */
 export function revertOf(error: { code: number; message: string; data?: unknown }): Revert | undefined {
   const data =
     typeof error.data === 'object' && error.data !== null ? (error.data as { data?: unknown }).data : error.data;

@@ -1,6 +1,6 @@
 /**
- * A transfer of tokens or of the chain's own coin, checked before it is signed: the contract (or the balance) is asked for funds
- * under the account's lock, so that many at once never send more than there is.
+ * Transfers of tokens or the native coin. Funds are checked under the account's lock before signing, so that concurrent
+ * transfers cannot overdraw it.
  */
 import { getAddress } from 'ethers';
 import { z } from 'zod';
@@ -30,11 +30,14 @@ import { parseAmount } from './amount.ts';
 import { type Receipt, waitForEnd, whyReverted } from './receipt.ts';
 import { revertOf, revertText } from './revert.ts';
 
-/** Decimals of the chain's own coin. */
+/** Decimals of the native coin. */
 const COIN_DECIMALS = 18;
 const DEFAULT_WAIT_SECONDS = 10;
 const MAX_WAIT_SECONDS = 60;
-/** Each holds one of the door's places for requests in flight; those beyond are answered at once. */
+/**
+ * Limit of requests that wait for a receipt, since each holds one of the gateway's in-flight slots. Further ones return
+ * immediately.
+ */
 const MAX_WAITING = 64;
 
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
@@ -84,7 +87,7 @@ export const transferBody = z
   .meta({ id: 'Transfer' });
 export type TransferBody = z.output<typeof transferBody>;
 
-/** Answer to a transfer. */
+/** Response of POST /v1/transfers. */
 export const transferAnswer = z
   .strictObject({
     id: z.uuid(),
@@ -107,8 +110,8 @@ export type TransferAnswer = z.output<typeof transferAnswer>;
 let waiting = 0;
 
 /**
- * @returns `mined`, or `sent` when it takes longer than the caller waits
- * @throws RpcError: with nothing signed, or (`reverted`, `not_moved`) with a transaction that is in a block and moved nothing
+ * @returns state `mined`, or `sent` if mining takes longer than the caller waits
+ * @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing
  */
 export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferAnswer> {
   const caller = withPassword(given, body.password);
@@ -170,7 +173,7 @@ function withPassword(caller: Caller, password: string | undefined): Caller {
   return { ...caller, access: { kind: 'password', password } };
 }
 
-/** By name or address. @param repeating the account of the transaction that the request may repeat */
+/** Finds an account by name or address. @param repeating the account of the transaction that the request may repeat */
 function accountOf({ accounts }: SignerContext, wanted: string | undefined, repeating: Account | undefined): Account {
   const isWanted = ({ name, address: own }: Account) => name === wanted || own === wanted?.toLowerCase();
   if (repeating !== undefined && (wanted === undefined || isWanted(repeating))) return repeating;
@@ -186,7 +189,7 @@ function accountOf({ accounts }: SignerContext, wanted: string | undefined, repe
   });
 }
 
-/** Lower case; mixed case carries a checksum, which must be right. */
+/** Returns the address in lower case. A mixed-case address must have a valid checksum. */
 function checked(text: string, field: string): string {
   try {
     return getAddress(text).toLowerCase();
@@ -208,7 +211,7 @@ async function decimalsOf(
   return decimals(chain, token);
 }
 
-/** What would be refused later anyway, found before gas is estimated; the lock decides about funds once more. */
+/** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
 async function check(
   { chain, state, store }: SignerContext,
   request: TransactionRequest,
@@ -278,7 +281,7 @@ async function mined(
     const revert = await whyReverted(chain, hash, receipt, payload);
     throw reverted(revertText(revert), { revert, transaction: done });
   }
-  // a token may say no without reverting
+  // A token can refuse a transfer without reverting.
   if (token !== undefined && !movedFrom(receipt.logs, token, account)) throw notMoved({ transaction: done });
   return token === undefined ? done : { ...done, received: cameTo(receipt.logs, token, receiver).toString() };
 }
