@@ -3,33 +3,33 @@ import { onTestFinished } from 'vitest';
 import { connect, type KubeClient } from '../src/kube/client.ts';
 import { NAMESPACES } from '../src/kube/resources.ts';
 
-/** For tests against a real API server: a client that is closed when the test ends. */
+/** Creates a client that is closed when the test finishes. */
 export function testClient(kubeconfig: string): KubeClient {
   const client = connect({ kubeconfig });
   onTestFinished(() => client.close());
   return client;
 }
 
-/** A namespace of its own, so that tests that share an API server do not meet. */
+/** Creates a unique namespace, to isolate tests that share an API server. */
 export async function testNamespace(client: KubeClient, labels: Record<string, string> = {}): Promise<string> {
   const name = `t-${randomBytes(5).toString('hex')}`;
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } });
   return name;
 }
 
-/** Requests that the client made with methods that write, by its own metric. */
+/** Counts the client's non-GET requests, from its own metric. */
 export async function countWrites(client: KubeClient): Promise<number> {
   const { values } = await client.metrics.requests.get();
   return values.filter(({ labels }) => labels.method !== 'GET').reduce((sum, { value }) => sum + value, 0);
 }
 
-/** All requests that the client made. */
+/** Counts all of the client's requests. */
 export async function countRequests(client: KubeClient): Promise<number> {
   const { values } = await client.metrics.requests.get();
   return values.reduce((sum, { value }) => sum + value, 0);
 }
 
-/** Waits until the condition holds. */
+/** Polls until `probe` returns a truthy value, and returns that value. */
 export async function eventually<T>(
   probe: () => T | Promise<T>,
   what: string,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { StructuralSchema } from '../src/api/structural.ts';
 
-/** Values that a schema describes, spiced with some that it does not. */
+/** Generates values that mostly match a schema, with some that violate it. */
 export function arbitrary(schema: StructuralSchema): fc.Arbitrary<unknown> {
   return fc.oneof({ weight: 12, arbitrary: described(schema) }, { weight: 1, arbitrary: wrong(schema) });
 }
@@ -27,7 +27,7 @@ function described(schema: StructuralSchema): fc.Arbitrary<unknown> {
   }
 }
 
-/** Now and then with an entry twice, which lists with keys and sets refuse. */
+/** Sometimes duplicates an entry, which map and set lists refuse. */
 function list(schema: StructuralSchema): fc.Arbitrary<unknown> {
   const entries = fc.array(arbitrary(schema.items!), {
     minLength: schema.minItems ?? 0,
@@ -56,7 +56,7 @@ function map(schema: StructuralSchema): fc.Arbitrary<unknown> {
   return fc.dictionary(key, arbitrary(schema.additionalProperties!), { maxKeys: 2, noNullPrototype: true });
 }
 
-/** Another type, a bound overstepped, an unknown field. */
+/** Generates invalid values: a wrong type, an exceeded bound or an unknown field. */
 function wrong(schema: StructuralSchema): fc.Arbitrary<unknown> {
   const candidates: unknown[] = ['', 'Wrong value', -1, true, {}, []];
   if (schema.maximum !== undefined) candidates.push(schema.maximum + 1, schema.minimum! - 1, schema.minimum! + 0.5);
@@ -66,14 +66,17 @@ function wrong(schema: StructuralSchema): fc.Arbitrary<unknown> {
   return fc.constantFrom(...candidates);
 }
 
-/** Every place in a schema by which a value of it can be varied: property names, `0` for the first entry of a list. */
+/** Lists every path in a schema at which a value can be varied. `0` stands for a list's first entry. */
 export function places(schema: StructuralSchema, path: string[] = []): { path: string[]; schema: StructuralSchema }[] {
   const children = Object.entries(schema.properties ?? {}).flatMap(([name, child]) => places(child, [...path, name]));
   const entries = schema.items === undefined ? [] : places(schema.items, [...path, '0']);
   return [{ path, schema }, ...children, ...entries];
 }
 
-/** A copy of `value` in which the place holds `replacement`; parents that are missing are made, `undefined` removes. */
+/**
+ * Returns a copy of `value` with `replacement` at `path`. Missing parents are created, and `undefined` removes the
+ * field.
+ */
 export function replaced(value: unknown, path: readonly string[], replacement: unknown): unknown {
   const [head, ...rest] = path;
   if (head === undefined) return replacement;

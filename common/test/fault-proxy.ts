@@ -3,14 +3,14 @@ import { request as httpsRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { kubeconfigAccess } from '../src/kube/credentials.ts';
 
-/** What to do with a request instead of passing it on. */
+/** A fault to inject instead of forwarding a request. */
 export type Fault =
   | { kind: 'answer'; status: number; reason?: string; headers?: Record<string, string> }
-  /** The connection is reset without an answer. */
+  /** Resets the connection without a response. */
   | { kind: 'reset' }
-  /** Nothing is answered, ever. */
+  /** Never responds. */
   | { kind: 'hang' }
-  /** 200, and the stream ends at once. */
+  /** Responds with 200 and an empty body. */
   | { kind: 'empty' };
 
 export interface SeenRequest {
@@ -20,10 +20,10 @@ export interface SeenRequest {
   isWatch: boolean;
 }
 
-/** Stands before a real API server and breaks what it is told to, for tests of clients. Plain HTTP towards the client. */
+/** Fault-injecting proxy in front of a real API server, for client tests. Clients connect over plain HTTP. */
 export class FaultProxy {
   readonly seen: SeenRequest[] = [];
-  /** Decides about each request; undefined passes it on. */
+  /** Chooses the fault for each request. Returning undefined forwards the request. */
   fault: (request: SeenRequest) => Fault | undefined = () => undefined;
   readonly #server: Server;
   readonly #watches = new Set<{ response: ServerResponse; upstream: IncomingMessage }>();
@@ -86,7 +86,7 @@ export class FaultProxy {
     }
   }
 
-  /** Nothing more arrives on the watches that are open now, and they stay open. */
+  /** Stops delivering events on the currently open watches, without closing them. */
   silenceWatches(): void {
     for (const { response, upstream } of this.#watches) {
       upstream.unpipe(response);
@@ -94,7 +94,7 @@ export class FaultProxy {
     }
   }
 
-  /** Writes into the open watches what the API server would not. */
+  /** Writes arbitrary text into the open watches. */
   injectIntoWatches(text: string): void {
     for (const { response } of this.#watches) {
       response.write(text);

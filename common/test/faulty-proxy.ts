@@ -21,7 +21,10 @@ export interface Reply {
   readonly breakAfter?: number;
 }
 
-/** @param forward asks the real server @returns `reset` closes the connection without a response */
+/**
+ * @param forward sends the request to the real server @returns the reply, or `reset` to close the connection without a
+ * response
+ */
 export type Fault = (request: Exchange, forward: () => Promise<Reply>) => Promise<Reply | 'reset'> | Reply | 'reset';
 
 export interface FaultyProxy {

@@ -1,8 +1,8 @@
 import { structuredPatch } from 'diff';
 
 /**
- * The golden text of a variant: only what it changes in the base text, as a unified diff. Line numbers are left out, so
- * that a change to the base does not touch every variant.
+ * Renders a variant's golden text as a unified diff against the base. Line numbers are omitted, so that a change to the
+ * base does not touch every variant.
  */
 export function goldenDiff(base: string, variant: string): string {
   const { hunks } = structuredPatch('', '', base, variant, '', '', { context: 1 });

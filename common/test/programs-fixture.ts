@@ -1,6 +1,9 @@
 import { ensurePrograms, type Program } from './programs/tools.ts';
 
-/** A program of others that tests work with, built once and kept outside of the clone; undefined, and said so, where it cannot be had. */
+/**
+ * Returns the path of a third-party program, built once and cached outside the clone. If it is unavailable, prints a
+ * notice and returns undefined.
+ */
 export async function programForTests(program: Program): Promise<string | undefined> {
   try {
     return (await ensurePrograms([program], () => undefined))[program];

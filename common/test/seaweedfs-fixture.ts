@@ -20,13 +20,13 @@ const AUDIENCE = 'sts.amazonaws.com';
 const SERVICES = ['master', 'volume', 'filer', 's3'] as const;
 
 export interface SeaweedFs {
-  /** Of S3 and STS. */
+  /** URL of S3 and STS. */
   readonly endpoint: string;
-  /** PEM. */
+  /** CA certificate in PEM. */
   readonly ca: string;
-  /** For further servers on localhost and its subdomains. */
+  /** Certificate for additional test servers on localhost and its subdomains. */
   readonly tls: { readonly cert: string; readonly key: string };
-  /** May do everything. */
+  /** Access keys with full permissions. */
   readonly keys: { readonly accessKeyId: string; readonly secretAccessKey: string };
   readonly admin: S3;
   /** Signs a token as a Kubernetes API server would. By default the role accepts it. */
@@ -88,7 +88,7 @@ export async function startSeaweedFs(weed: string): Promise<SeaweedFs> {
     server.kill('SIGKILL');
     await exited;
     rmSync(folder, { recursive: true, force: true });
-    // No flag moves these.
+    // No flag changes the location of these sockets.
     for (const service of SERVICES)
       rmSync(`/tmp/seaweedfs-${service}-grpc-${flags[`${service}.port.grpc`]}.sock`, { force: true });
   };

@@ -1,4 +1,4 @@
-/** Tessera's key files as users save them. No error of this module contains any part of a file. */
+/** Parses Tessera key files in the encodings that users save them in. Errors never quote a file's content. */
 import { z } from 'zod';
 import { publicKeyOf } from './sealed-key.ts';
 
@@ -9,7 +9,7 @@ const keyFileSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('argon2sbox') }),
 ]);
 
-/** The text of an ASCII file saved as UTF-8 or UTF-16, without byte order marks and surrounding white space. */
+/** Decodes an ASCII file saved as UTF-8 or UTF-16, dropping byte order marks and surrounding whitespace. */
 export function asciiText(file: Buffer): string {
   return file
     .toString('latin1')
@@ -19,10 +19,10 @@ export function asciiText(file: Buffer): string {
 }
 
 /**
- * Reads an unlocked `.key` file of Tessera, or a key in base64.
- * @param name of the file, for errors
- * @returns 32 secret bytes: `fill(0)` them after use
- * @throws Error that says what is wrong and what to do
+ * Reads an unlocked Tessera `.key` file, or a key in base64.
+ * @param name file name for error messages
+ * @returns 32 secret bytes; `fill(0)` them after use
+ * @throws Error with the cause and a remedy
  */
 export function parsePrivateKey(file: Buffer, name: string): Buffer {
   const text = asciiText(file);
@@ -53,7 +53,7 @@ function unlockedKey(text: string, name: string): string {
 
 /**
  * Reads a private key file and its `.pub` file.
- * @param names of the two files, for errors
+ * @param names file names for error messages
  * @returns the private key as 32 secret bytes, and the public key in base64
  * @throws Error when the private key is unusable or the two are not a pair
  */

@@ -1,7 +1,7 @@
 /**
- * A private key of a transaction manager as it is stored: ciphertext that the organization's service token alone opens.
- * A random AES-256 key encrypts it (AES-256-GCM); that key is encrypted by the public half of an RSA key of the token
- * (RSA-OAEP). So whoever has the public half can seal, and nobody but the token can open.
+ * Storage format of a Tessera private key that only the organization's service token can decrypt. A random AES-256-GCM
+ * key encrypts the private key, and the token's public RSA key wraps the AES key with RSA-OAEP. Sealing therefore needs
+ * only the public key.
  */
 import {
   constants,
@@ -27,8 +27,8 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 /**
- * The hash of RSA-OAEP, and of its mask generation. SoftHSM 2.6 decrypts with SHA-1 and refuses every other; here it is no
- * weakness, since OAEP needs neither collision nor preimage resistance of it.
+ * Hash for RSA-OAEP and its mask generation. SoftHSM 2.6 supports only SHA-1. That is safe here, because OAEP relies on
+ * neither collision nor preimage resistance.
  */
 export const OAEP_HASH = 'sha1';
 
@@ -36,30 +36,30 @@ export const sealedKeySchema = z.strictObject({
   v: z.literal(1),
   organization: name,
   tesseraNode: name,
-  /** Of the key, as in `spec.keys`. */
+  /** Name of the key in `spec.keys`. */
   name,
   publicKey: base64(KEY_BYTES),
-  /** The AES key under RSA-OAEP; as long as the modulus. */
+  /** The AES key under RSA-OAEP. Its length equals that of the modulus. */
   wrappedKey: z.base64().min(256).max(1_024),
   nonce: base64(NONCE_BYTES),
   ciphertext: base64(KEY_BYTES),
   tag: base64(TAG_BYTES),
 });
 
-/** One sealed key, the content of `<key name>.json`. Binary fields are base64. Nothing in it is secret. */
+/** Content of `<key name>.json`. Binary fields are base64. It contains no plaintext secrets. */
 export type SealedKey = z.infer<typeof sealedKeySchema>;
 
-/** Whose key it is. It is bound to these: changed, the key does not open. */
+/** The fields that a sealed key is bound to. Decryption fails if any of them changes. */
 export type KeyOwner = Pick<SealedKey, 'organization' | 'tesseraNode' | 'name' | 'publicKey'>;
 
-/** A sealed key that cannot be used. Nothing of a key is in its text. */
+/** An unusable sealed key. The message contains no key material. */
 export class SealedKeyError extends Error {
   override name = 'SealedKeyError';
 }
 
 /**
  * Seals a private key.
- * @param privateKey 32 bytes; not changed
+ * @param privateKey 32 bytes; not modified
  * @param sealingKey PEM (SPKI) of the token's RSA key, `status.service.sealingKey` of the HsmSigner
  */
 export function sealKey(owner: KeyOwner, privateKey: Uint8Array, sealingKey: string): SealedKey {
@@ -91,7 +91,7 @@ export function sealKey(owner: KeyOwner, privateKey: Uint8Array, sealingKey: str
 /**
  * Decrypts with the AES key that the token unwrapped.
  * @returns 32 bytes, the private key of `publicKey`
- * @throws SealedKeyError when the envelope was changed, or holds another key than it names
+ * @throws SealedKeyError when the envelope was modified, or the key does not match `publicKey`
  */
 export function openKey(sealed: SealedKey, aesKey: Uint8Array): Buffer {
   if (aesKey.length !== AES_BYTES) throw new SealedKeyError('the wrapped key is not an AES-256 key');
@@ -110,15 +110,15 @@ export function openKey(sealed: SealedKey, aesKey: Uint8Array): Buffer {
   throw new SealedKeyError('the sealed private key does not match its public key');
 }
 
-/** Associated data: unambiguous, since it is a JSON array of strings. */
+/** Builds the associated data. A JSON array keeps the fields unambiguous. */
 function boundTo({ organization, tesseraNode, name, publicKey }: KeyOwner): Buffer {
   return Buffer.from(JSON.stringify(['tessera-key', 1, organization, tesseraNode, name, publicKey]));
 }
 
-/** DER in front of a raw X25519 private key (RFC 8410, PKCS#8). */
+/** DER prefix of a raw X25519 private key (RFC 8410, PKCS#8). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
-/** Public key, base64, of a raw X25519 private key. */
+/** Derives the base64 public key of a raw X25519 private key. */
 export function publicKeyOf(privateKey: Uint8Array): string {
   const der = Buffer.concat([PKCS8_PREFIX, privateKey]);
   try {

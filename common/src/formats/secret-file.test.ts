@@ -27,7 +27,7 @@ test.each([
   expect(isText(decodeSecret(file))).toBe(false);
 });
 
-test('the raw readings are those of earlier versions', () => {
+test('rawSecret and rawTrimmed read files as earlier versions did', () => {
   expect(rawSecret(Buffer.from('\uFEFF12\r\n\r\n'))).toBe('\uFEFF12\r\n');
   expect(rawTrimmed(Buffer.from('\uFEFF12\r\n'))).toBe('12');
   expect(rawTrimmed(le('\uFEFF12\n'))).toBe('\uFFFD\uFFFD1\u00002\u0000\n\u0000');

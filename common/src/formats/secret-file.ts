@@ -1,8 +1,8 @@
 /** Decodes files that hold a password, PIN, key or token, as editors and shells save them. */
 
 /**
- * The text of a file in UTF-8 or UTF-16, without byte order marks and final blank lines. Spaces on the last line of text are kept.
- * Bytes that are invalid in the encoding become U+FFFD.
+ * Decodes a file in UTF-8 or UTF-16, dropping byte order marks and trailing blank lines. Spaces on the last line of
+ * text are kept. Invalid bytes become U+FFFD.
  */
 export function decodeSecret(file: Buffer): string {
   const encoding = encodingOf(file);
@@ -14,7 +14,7 @@ export function decodeSecret(file: Buffer): string {
     .replace(/[\r\n]\s*$/, '');
 }
 
-/** Without a byte order mark, UTF-16 shows in the zero bytes of its ASCII characters. */
+/** Without a byte order mark, UTF-16 is detected by the zero bytes of its ASCII characters. */
 function encodingOf(file: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (file[0] === 0xff && file[1] === 0xfe) return 'utf-16le';
   if (file[0] === 0xfe && file[1] === 0xff) return 'utf-16be';
@@ -30,17 +30,20 @@ export function decodeTrimmed(file: Buffer): string {
   return decodeSecret(file).trim();
 }
 
-/** False for the result of decoding a binary file, or text in another encoding such as Windows-1252. */
+/** Whether decoding succeeded. False for a binary file or another encoding, such as Windows-1252. */
 export function isText(secret: string): boolean {
   return !secret.includes('\uFFFD') && !secret.includes('\0');
 }
 
-/** A password or PIN file as earlier CLI versions read it: always as UTF-8, with its byte order mark, less one line break. */
+/**
+ * Reads a password or PIN file as earlier CLI versions did: always as UTF-8, keeping a byte order mark and dropping one
+ * line break.
+ */
 export function rawSecret(file: Buffer): string {
   return file.toString('utf8').replace(/\r?\n$/, '');
 }
 
-/** A PIN in a Secret as earlier versions read it. Differs from `decodeTrimmed` only for UTF-16. */
+/** Reads a PIN from a Secret as earlier versions did. Differs from `decodeTrimmed` only for UTF-16. */
 export function rawTrimmed(file: Buffer): string {
   return file.toString('utf8').trim();
 }

@@ -16,7 +16,7 @@ export interface TarEntry {
 
 /**
  * Streams a tar archive with owner-only modes.
- * @throws Error when a body is not as long as its `size`
+ * @throws Error when a body's length differs from its `size`
  */
 export async function* writeEntries(
   entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,

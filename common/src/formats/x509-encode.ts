@@ -1,6 +1,6 @@
 /**
- * Certificates from the ASN.1 types of @peculiar/x509, signed by node:crypto. The library's own generator is not used: it is
- * asynchronous, and it decodes and re-encodes the issuer name.
+ * Builds certificates from the ASN.1 types of @peculiar/x509 and signs them with node:crypto. The library's own
+ * generator is not used: it is asynchronous, and it decodes and re-encodes the issuer name.
  */
 import { hash, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -51,7 +51,7 @@ export function signCertificate(
 }
 
 /**
- * @param before attributes in front of the common name
+ * @param before attributes that precede the common name
  * @throws Error for a common name that X.509 does not allow
  */
 export function distinguishedName(commonName: string, before: [keyof typeof ATTRIBUTE, string][] = []): ArrayBuffer {
@@ -69,7 +69,7 @@ export function publicKeyInfo(publicKey: KeyObject): asn.SubjectPublicKeyInfo {
   return AsnConvert.parse(publicKey.export({ type: 'spki', format: 'der' }), asn.SubjectPublicKeyInfo);
 }
 
-/** Of a CA that may issue leaf certificates only. */
+/** Extensions of a CA that may issue only leaf certificates. */
 export function authorityExtensions(): asn.Extension[] {
   return [
     extension(asn.id_ce_basicConstraints, new asn.BasicConstraints({ cA: true, pathLenConstraint: 0 }), true),
@@ -106,14 +106,14 @@ export function subjectKeyIdentifier(key: asn.SubjectPublicKeyInfo): asn.Extensi
   return extension(asn.id_ce_subjectKeyIdentifier, keyIdentifier(key));
 }
 
-/** Repeats the CA's own key identifier, however that was derived. */
+/** Copies the CA's subject key identifier, regardless of how it was derived. */
 export function authorityKeyIdentifier({ extensions, subjectPublicKeyInfo }: CertificateFields): asn.Extension {
   const own = extensions?.find(({ extnID }) => extnID === asn.id_ce_subjectKeyIdentifier);
   const identifier = own ? AsnConvert.parse(own.extnValue, asn.KeyIdentifier) : keyIdentifier(subjectPublicKeyInfo);
   return extension(asn.id_ce_authorityKeyIdentifier, new asn.AuthorityKeyIdentifier({ keyIdentifier: identifier }));
 }
 
-/** One spelling for an IPv6 address. The library would misread the dotted end of `::ffff:10.0.0.1`. */
+/** Normalizes an IPv6 address. The library would misread the dotted end of `::ffff:10.0.0.1`. */
 export function normalAddress(address: string): string {
   return address.includes(':') ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }

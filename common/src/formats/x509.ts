@@ -20,10 +20,10 @@ import {
 } from './x509-encode.ts';
 
 export const DAY_MS = 86_400_000;
-/** A certificate is valid a little before it is issued, because the clocks of hosts differ. */
+/** Certificates are backdated by this much to tolerate clock skew between hosts. */
 export const CLOCK_SKEW_MS = 5 * 60_000;
 
-/** A certificate authority. `keyPem` is secret (PKCS#8). */
+/** A CA. `keyPem` is its private key (PKCS#8). */
 export interface Authority {
   readonly certificatePem: string;
   readonly keyPem: string;
@@ -37,10 +37,10 @@ export interface IssuedCertificate {
 
 export type CertificateUsage = 'server' | 'client';
 
-/** Where nothing is said, a key is P-256; RSA is for programs that read no other. */
+/** The default is `ec` (P-256). RSA is for programs that support no other key type. */
 export type KeyKind = 'ec' | 'rsa';
 
-/** What a leaf certificate says. */
+/** The names and usages of a leaf certificate. */
 export interface CertificateSubject {
   /** At most 64 characters, the limit of X.509. */
   readonly commonName: string;
@@ -60,7 +60,7 @@ export const USAGE_OID: Readonly<Record<CertificateUsage, string>> = {
 /** As strong as P-256. */
 export const RSA_BITS = 3072;
 
-/** RSA takes up to seconds, so it runs on another thread; P-256 takes less time than the handover would. */
+/** RSA generation can take seconds, so it runs on another thread. P-256 is faster than the handoff to a thread. */
 async function generateKeys(kind: KeyKind = 'ec') {
   const { privateKey, publicKey } =
     kind === 'rsa'
@@ -77,8 +77,9 @@ function validity(now: Date, days: number): { notBefore: Date; notAfter: Date } 
 }
 
 /**
- * Makes a self-signed authority (ECDSA P-256) that may issue leaf certificates only.
- * @param options.unit tells an authority from the one that it replaces: both are trusted for a while, under the same common name
+ * Creates a self-signed CA (ECDSA P-256) that may issue only leaf certificates.
+ * @param options.unit distinguishes the CA from its predecessor, which has the same common name and stays trusted
+ * during a rotation
  */
 export async function createAuthority(options: {
   commonName: string;
@@ -94,8 +95,8 @@ export async function createAuthority(options: {
 }
 
 /**
- * Issues a leaf certificate with a new key. It never outlives its authority: its end is moved to the authority's.
- * @throws Error when the authority's key and certificate are unreadable or do not belong together, or the authority has expired.
+ * Issues a leaf certificate with a new key. Its expiry is capped at the CA's.
+ * @throws Error when the CA's key or certificate is unreadable, the two do not match, or the CA has expired
  */
 export async function issueCertificate(
   options: CertificateSubject & { authority: Authority; now: Date; days: number },
@@ -123,8 +124,8 @@ export async function issueCertificate(
 }
 
 /**
- * Checks that a key belongs to a certificate that may issue others.
- * @throws Error that says what is wrong and quotes no key.
+ * Checks that the certificate is a CA and that the key matches it.
+ * @throws Error that names the problem and quotes no key
  */
 export function checkAuthority(authority: Authority): void {
   usableAuthority(authority);
@@ -141,7 +142,10 @@ interface UsableAuthority {
   fields?: CertificateFields;
 }
 
-/** Authorities by a hash of their texts. An authority issues for many nodes in a row; none is kept for longer than that. */
+/**
+ * Parsed CAs, keyed by a hash of their PEM. A CA issues for many nodes in a row, so the cache is kept only for
+ * RECENT_MS.
+ */
 const recent = new Map<string, UsableAuthority>();
 const RECENT_MS = 10_000;
 

@@ -1,4 +1,4 @@
-/** Policies in the form in which they are evaluated. */
+/** Compiles signing policies into the form that gateways evaluate. */
 import type { Policy } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
 import { keccak256 } from '../ethereum/keccak.ts';
@@ -13,33 +13,33 @@ export interface CompiledPolicy {
   users: readonly { subject: string; issuer?: string | undefined }[];
   roles: ReadonlySet<string>;
   methods: ReadonlySet<string>;
-  /** Lower case. */
+  /** Lowercase addresses. */
   receivers?: ReadonlySet<string> | undefined;
   /** 0x and 8 hex digits, or `0x` for no data. */
   selectors?: ReadonlySet<string> | undefined;
   contractCreation: boolean;
   privateTransactions: boolean;
-  /** Lower case. */
+  /** Lowercase addresses. */
   verifyingContracts?: ReadonlySet<string> | undefined;
   maxValuePerTransaction?: bigint | undefined;
   maxValuePerDay?: bigint | undefined;
   maxValuePerUserAndDay?: bigint | undefined;
   hours?: readonly Window[] | undefined;
-  /** The hours as they were written, for messages. */
+  /** The hours as declared, for messages. */
   hoursText: string;
   timeZone: string;
 }
 
-/** All policies of one moment. */
+/** One version of the complete policy list. */
 export interface PolicySnapshot {
   /** SHA-256 of the policies, hex. */
   hash: string;
-  /** The policies as they were declared, canonical JSON: what `hash` is of. */
+  /** Canonical JSON of the declared policies, which `hash` covers. */
   document: string;
   policies: readonly CompiledPolicy[];
 }
 
-/** @throws PoliciesInvalidError for what only shows here: a time zone that does not exist */
+/** @throws PoliciesInvalidError for an unknown time zone, which the schema cannot detect */
 export function compilePolicies(list: readonly Policy[]): PolicySnapshot {
   return { hash: policiesHash(list), document: canonicalJson(list), policies: list.map(compile) };
 }
@@ -76,7 +76,7 @@ function compile(policy: Policy): CompiledPolicy {
   };
 }
 
-/** Of a function's signature, or of a selector itself. */
+/** Returns the selector of a function signature. A selector is returned unchanged. */
 function selectorOf(text: string): string {
   if (text.startsWith('0x')) return text;
   return `0x${Buffer.from(keccak256(Buffer.from(text)).subarray(0, 4)).toString('hex')}`;

@@ -1,4 +1,4 @@
-/** policies.json: what the operator writes into ConfigMap `<signer>-policies` and the signing sidecars read. */
+/** policies.json, which the operator writes to ConfigMap `<signer>-policies` and signing gateways read. */
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { type Policy, policies } from '../api/policies.ts';
@@ -6,15 +6,15 @@ import { canonicalJson } from '../base/canonical-json.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
-/** Beside policies.json, whose schema older gateways do not let grow. */
+/** A separate file, because older gateways refuse new fields in policies.json. */
 export const ACCOUNTS_FILE = 'accounts.json';
 
 const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(z.string()) });
 
-/** Names in `spec.keys` of the generation that the policies are from. */
+/** Names in `spec.keys`, from the same generation as the policies. */
 export type DeclaredAccounts = z.output<typeof accountsSchema>;
 
-/** Content of accounts.json. */
+/** Renders accounts.json. */
 export function accountsDocument(keys: readonly { name: string; retired?: boolean | undefined }[]): string {
   const names = (retired: boolean) => keys.filter((key) => (key.retired ?? false) === retired).map(({ name }) => name);
   return `${canonicalJson({ active: names(false), retired: names(true) })}\n`;
@@ -31,17 +31,17 @@ export function parseAccounts(text: string): DeclaredAccounts {
 
 const documentSchema = z.strictObject({ version: z.literal(1), policies });
 
-/** SHA-256 of the canonical JSON of policies, hex: the same at operator and doors. */
+/** Hex SHA-256 of the policies' canonical JSON. The operator and the gateways compute the same value. */
 export function policiesHash(list: readonly Policy[]): string {
   return hash('sha256', canonicalJson(list), 'hex');
 }
 
-/** Content of policies.json. */
+/** Renders policies.json. */
 export function policiesDocument(list: readonly Policy[]): string {
   return `${canonicalJson({ version: 1, policies: list })}\n`;
 }
 
-/** policies.json cannot be used. The message says where and why. */
+/** An unusable policy file. The message names the location and the cause. */
 export class PoliciesInvalidError extends Error {
   override name = 'PoliciesInvalidError';
 }

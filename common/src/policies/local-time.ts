@@ -1,17 +1,20 @@
-/** Days and hours as the clocks of a time zone show them. */
+/** Wall-clock days and times in a time zone. */
 import { WEEKDAYS } from '../api/policies.ts';
 
 export type Weekday = (typeof WEEKDAYS)[number];
 
 export interface LocalTime {
   readonly weekday: Weekday;
-  /** Minutes since midnight, 0 to 1439, by the clock. */
+  /** Wall-clock minutes since midnight, 0 to 1439. */
   readonly minute: number;
   /** yyyy-mm-dd. */
   readonly day: string;
 }
 
-/** Days and times of a week; `to` up to 1440, at or before `from` it is on the day after. Minutes since midnight. */
+/**
+ * A weekly time window, in minutes since midnight. `to` can be 1440, and falls on the next day if it is not after
+ * `from`.
+ */
 export interface Window {
   days: ReadonlySet<Weekday>;
   from: number;
@@ -20,13 +23,16 @@ export interface Window {
 
 interface Zone {
   format: Intl.DateTimeFormat;
-  /** The last answer, and the minute since 1970 that it is of: every transaction asks, and Intl takes as long as all the rules. */
+  /**
+   * The last result and its Unix minute. Cached because every transaction needs it, and Intl costs as much as all the
+   * rules together.
+   */
   last?: { minute: number; time: LocalTime };
 }
 
 const zones = new Map<string, Zone>();
 
-/** @throws RangeError when there is no such time zone */
+/** @throws RangeError for an unknown time zone */
 export function localTime(at: Date, timeZone: string): LocalTime {
   let zone = zones.get(timeZone);
   if (zone === undefined) {
@@ -60,7 +66,7 @@ function read(format: Intl.DateTimeFormat, at: Date): LocalTime {
   };
 }
 
-/** hh:mm as minutes since midnight. */
+/** Converts hh:mm to minutes since midnight. */
 export function minutes(text: string): number {
   const [hours, rest] = text.split(':');
   return Number(hours) * 60 + Number(rest);

@@ -14,7 +14,7 @@ export interface Call {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly query?: Record<string, string>;
-  /** Acts as this user; the administrator of the kubeconfig must be allowed to impersonate. */
+  /** User to impersonate. The kubeconfig's user must be allowed to impersonate. */
   readonly as?: { readonly user: string; readonly groups?: readonly string[] };
 }
 
@@ -31,7 +31,7 @@ const CLUSTER_SCOPED = new Set([
   'ValidatingAdmissionPolicyBinding',
 ]);
 
-/** Requests with full control over query and impersonation, which tests of schemas and admission need. */
+/** API client with full control over query parameters and impersonation, for schema and admission tests. */
 export class ApiClient {
   readonly #server: string;
   readonly #agent: Agent;
@@ -64,7 +64,7 @@ export class ApiClient {
     const headers = {
       accept: 'application/json',
       'content-type': call.contentType ?? 'application/json',
-      // Node says it of itself, but not for DELETE: the body would pass for the next request.
+      // Node.js does not frame the body of a DELETE by itself, so the server would read it as the next request.
       ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }),
       ...impersonation,
     };
@@ -113,7 +113,7 @@ export function collectionPath(manifest: Manifest): string {
   return `${base}${namespace}/${plural(manifest.kind)}`;
 }
 
-/** Path of the object itself. */
+/** Path of a manifest's object. */
 export function objectPath(manifest: Manifest): string {
   return `${collectionPath(manifest)}/${manifest.metadata.name}`;
 }

@@ -7,7 +7,7 @@ import { apiServer } from './worker-api-server.ts';
 
 const connect = async () => restOf(await readFile(apiServer().kubeconfig, 'utf8'));
 
-test('an administrator writes and reads objects, and each write is in the audit log once', async () => {
+test("serves an administrator's writes and reads, and logs each write once in the audit log", async () => {
   const rest = await connect();
   const name = `t-${Date.now().toString(36)}`;
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
@@ -31,7 +31,7 @@ test('an administrator writes and reads objects, and each write is in the audit 
   expect(entries.some((entry) => entry.verb === 'get' && entry.resource === 'configmaps')).toBe(true);
 });
 
-test('admission and validation are the real ones', async () => {
+test('enforces namespace admission and name validation', async () => {
   const rest = await connect();
   const missing = await rest.request('POST', '/api/v1/namespaces/no-such-namespace/configmaps', {
     body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'one' } },
@@ -43,7 +43,7 @@ test('admission and validation are the real ones', async () => {
   expect(invalid.status).toBe(422);
 });
 
-test('a client certificate of another authority is refused', async () => {
+test('refuses a client certificate from another CA', async () => {
   const { createAuthority } = await import('./certificates.ts');
   const config = parse(await readFile(apiServer().kubeconfig, 'utf8'));
   const stranger = createAuthority('stranger').issue({

@@ -15,7 +15,7 @@ import { kubeconfig } from './kubeconfig.ts';
 import { Rest } from './rest.ts';
 
 export interface ApiServerOptions {
-  /** Shows in the name of the temporary folder and as the kubeconfig's context. Default `api`. */
+  /** Used in the temporary directory's name and as the kubeconfig context. Default `api`. */
   name?: string;
   /** Also record get, list and watch in the audit log. Default true. */
   auditReads?: boolean;
@@ -25,25 +25,25 @@ export interface ApiServerOptions {
 }
 
 /**
- * A real API server with its etcd and nothing else: no controller, scheduler or kubelet. So namespaces that are deleted
- * stay `Terminating`, owners' children are not collected, and a Pod needs its ServiceAccount made by hand.
+ * A real API server and etcd, without controllers, scheduler or kubelet. Deleted namespaces stay `Terminating`, owned
+ * objects are not garbage-collected, and tests must create a Pod's ServiceAccount themselves.
  */
 export interface ApiServer {
   /** e.g. https://127.0.0.1:40123 */
   url: string;
-  /** File with one context, a cluster administrator's. */
+  /** Path of a kubeconfig with one cluster-admin context. */
   kubeconfig: string;
-  /** File with one JSON line a request; see audit.ts. */
+  /** Path of the audit log, with one JSON line per request. See audit.ts. */
   auditLog: string;
   stop(): Promise<void>;
 }
 
-/** Starts an API server on free ports of 127.0.0.1; ready after some 4 s. It ends with the process that started it. */
+/** Starts an API server on free ports of 127.0.0.1, which takes about 4 s. It exits with the parent process. */
 export async function startApiServer(options: ApiServerOptions = {}): Promise<ApiServer> {
   const log = options.log ?? (() => {});
   const { etcd } = await ensureSystemPrograms(['etcd'], log);
   const programs = { ...(await ensurePrograms(['kube-apiserver'], log)), etcd };
-  // A port found free can be taken by somebody else before it is bound: then the start is tried again.
+  // Retry, because another process can take a free port before it is bound.
   for (let attempt = 1; ; attempt++) {
     const instance = new Instance(options);
     try {
@@ -91,7 +91,7 @@ class Instance {
     return { url, kubeconfig: files.kubeconfig, auditLog: files.auditLog, stop: () => this.stop() };
   }
 
-  /** Data is thrown away, so nothing is asked to end politely. */
+  /** Uses SIGKILL, because the data is discarded anyway. */
   async stop(): Promise<void> {
     await Promise.all(
       this.#children.map(async (child) => {
@@ -132,7 +132,10 @@ class Instance {
   }
 }
 
-/** A killed test run must not leave servers behind: on Linux the kernel ends them with their parent. */
+/**
+ * Returns a command prefix that makes Linux kill the server with its parent, so that a killed test run leaves none
+ * behind.
+ */
 async function dieWithParent(): Promise<string[]> {
   const setpriv = process.platform === 'linux' ? await findProgram('setpriv') : undefined;
   return setpriv ? [setpriv, '--pdeathsig', 'KILL', '--'] : [];
@@ -185,7 +188,7 @@ function apiServerArguments(directory: string, ports: { port: number; etcdPort: 
     `--service-account-key-file=${file('service-accounts.key')}`,
     `--service-account-signing-key-file=${file('service-accounts.key')}`,
     '--service-cluster-ip-range=10.96.0.0/16',
-    '--endpoint-reconciler-type=none', // a loopback address is no endpoint
+    '--endpoint-reconciler-type=none', // A loopback address is not a valid endpoint.
     '--authorization-mode=RBAC',
     '--allow-privileged=true',
     '--profiling=false',

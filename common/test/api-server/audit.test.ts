@@ -11,7 +11,7 @@ const event = (verb: string, objectRef: object) =>
     responseStatus: { code: 200 },
   });
 
-test('entries name group, resource with subresource, and object; a half-written last line is left out', () => {
+test('parses group, resource, subresource and object, and skips a half-written last line', () => {
   const log = [
     event('patch', { resource: 'statefulsets', subresource: 'status', apiGroup: 'apps', namespace: 'n', name: 's' }),
     event('watch', { resource: 'namespaces' }),

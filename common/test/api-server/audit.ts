@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 
-/** One request that the API server answered, as its audit log tells it (level Metadata). */
+/** One request in the API server's audit log, at level Metadata. */
 export interface AuditEntry {
   time: string;
   verb: string;
   user: string;
   userAgent: string;
-  /** e.g. `pods`, `quorumnodes/status`, `apps/statefulsets` is `resource: 'statefulsets', group: 'apps'`. */
+  /** Resource with any subresource, such as `pods` or `quorumnodes/status`. The API group is in `group`. */
   resource: string;
   group: string;
   namespace?: string;
@@ -17,10 +17,13 @@ export interface AuditEntry {
 
 export const WRITE_VERBS: readonly string[] = ['create', 'update', 'patch', 'delete', 'deletecollection'];
 
-/** Whose get, list and watch are recorded. `service-accounts`: those of programs outside kube-system, few enough for a long log. */
+/**
+ * Selects whose get, list and watch requests are logged. `service-accounts` covers those outside kube-system, which
+ * keeps a long log small.
+ */
 export type AuditedReads = 'all' | 'service-accounts' | 'none';
 
-/** An audit policy that records each finished request once, without bodies, so no secret ever gets into the log. */
+/** Builds an audit policy that logs each finished request once. Bodies are omitted, so no secret reaches the log. */
 export function auditPolicy({ reads }: { reads: AuditedReads }): string {
   const writes = { level: 'Metadata', verbs: [...WRITE_VERBS] };
   const rules = {
@@ -44,12 +47,12 @@ export function auditPolicy({ reads }: { reads: AuditedReads }): string {
   });
 }
 
-/** The API server's flags that write such a log to a file, each entry before its request is answered. */
+/** Builds the API server flags for an audit log file. Each entry is written before the response is sent. */
 export function auditArguments(policyFile: string, logFile: string): string[] {
   return [`--audit-policy-file=${policyFile}`, `--audit-log-path=${logFile}`, '--audit-log-maxsize=2000'];
 }
 
-/** All entries of an audit log file, oldest first. A last line that is still being written is left out. */
+/** Reads an audit log, oldest entry first. A last line that is still being written is skipped. */
 export async function readAuditLog(file: string): Promise<AuditEntry[]> {
   return parseAuditLog(await readFile(file, 'utf8'));
 }
@@ -74,7 +77,7 @@ export function parseAuditLog(text: string): AuditEntry[] {
   });
 }
 
-/** Entries that changed something, or tried to. */
+/** Filters the entries to write requests, including failed ones. */
 export function writes(entries: readonly AuditEntry[]): AuditEntry[] {
   return entries.filter((entry) => WRITE_VERBS.includes(entry.verb));
 }

@@ -3,7 +3,7 @@ import { createServer, type TLSSocket, connect as tlsConnect } from 'node:tls';
 import { expect, test } from 'vitest';
 import { createAuthority } from './certificates.ts';
 
-test('a leaf carries its names, groups and purpose, and is signed by its authority alone', () => {
+test('a leaf has its names, groups and usage, and verifies only against its own CA', () => {
   const authority = createAuthority('one');
   const leaf = authority.issue({
     subject: { commonName: 'system:node:a', organizations: ['system:nodes'] },
@@ -21,7 +21,7 @@ test('a leaf carries its names, groups and purpose, and is signed by its authori
   expect(certificate.verify(new X509Certificate(createAuthority('one').certificate).publicKey)).toBe(false);
 });
 
-test('a TLS server and client accept each other by such certificates', async () => {
+test('a server and a client complete mutual TLS with issued certificates', async () => {
   const authority = createAuthority('one');
   const server = authority.issue({ subject: { commonName: 's' }, usage: 'server', ips: ['127.0.0.1'] });
   const client = authority.issue({ subject: { commonName: 'c' }, usage: 'client' });

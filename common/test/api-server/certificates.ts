@@ -29,7 +29,7 @@ export interface Request {
   ips?: string[];
 }
 
-/** A certificate authority of one throw-away cluster; P-256, valid one year. */
+/** The CA of a throwaway cluster: P-256, valid for one year. */
 export interface Authority extends Credential {
   issue(request: Request): Credential;
 }

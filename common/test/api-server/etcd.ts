@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Arguments of a single etcd whose data needs not survive. */
+/** Builds the arguments for a single etcd with disposable data. */
 export function etcdArguments(dataDirectory: string, clientPort: number): string[] {
   const client = `http://127.0.0.1:${clientPort}`;
-  const peer = 'http://127.0.0.1:0'; // a single member is never asked
+  const peer = 'http://127.0.0.1:0'; // A single member gets no peer connections.
   return [
     `--data-dir=${dataDirectory}`,
     `--listen-client-urls=${client}`,
@@ -16,7 +16,7 @@ export function etcdArguments(dataDirectory: string, clientPort: number): string
   ];
 }
 
-/** A temporary folder in memory where there is one: etcd waits for the disk at every write. */
+/** Creates a temporary directory, in memory if possible, because etcd syncs to disk on every write. */
 export async function temporaryMemoryDirectory(prefix: string): Promise<string> {
   try {
     return await mkdtemp(join('/dev/shm', prefix));

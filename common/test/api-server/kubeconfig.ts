@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { Credential } from './certificates.ts';
 
-/** The text of a kubeconfig with one context, everything inline so that the file can be moved. */
+/** Renders a kubeconfig with one context. Everything is inline, so the file can be moved. */
 export function kubeconfig(options: { name: string; server: string; ca: string; user: Credential }): string {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   return stringify({

@@ -19,8 +19,8 @@ export interface Reply {
 }
 
 /**
- * The few calls that bringing up a cluster needs, with node:https alone, so that the long-lived programs of a cluster
- * (the volume provisioner) start in a moment and depend on nothing.
+ * Minimal API client for bringing up a cluster. It uses only node:https, so that long-lived cluster programs such as
+ * the volume provisioner start quickly and need no dependencies.
  */
 export class Rest {
   readonly #options: RestOptions;
@@ -38,7 +38,7 @@ export class Rest {
     }
   }
 
-  /** Any status is a reply; only a broken connection or `timeoutMs` (default 10 s) throws. */
+  /** Resolves for any HTTP status. Rejects only on a broken connection or after `timeoutMs` (default 10 s). */
   request(
     method: string,
     path: string,
@@ -61,7 +61,7 @@ export class Rest {
     });
   }
 
-  /** Server-side apply of one object under its own path. Throws the API server's words when it refuses. */
+  /** Applies one object server-side at its path. Throws with the API server's message on refusal. */
   async apply(path: string, object: object): Promise<void> {
     const query = 'fieldManager=quorum-operator-cluster&force=true';
     const reply = await this.request('PATCH', `${path}?${query}`, {
@@ -71,7 +71,7 @@ export class Rest {
     if (reply.status >= 300) throw new Error(`apply ${path}: ${reply.status} ${reply.text.slice(0, 500)}`);
   }
 
-  /** Reads one watch stream until the server or `signal` ends it; each line is an event `{type, object}`. */
+  /** Reads one watch stream until the server or `signal` closes it. Each line is an event `{type, object}`. */
   watch(
     path: string,
     // biome-ignore lint/suspicious/noExplicitAny: raw JSON of any resource
@@ -87,7 +87,7 @@ export class Rest {
         }
         const lines = createInterface({ input: response });
         lines.on('line', (line) => onEvent(JSON.parse(line)));
-        // readline passes on the errors of what it reads, and an error that nobody takes ends the process
+        // readline re-emits its input's errors, and an unhandled error would crash the process.
         lines.on('error', reject);
         lines.on('close', resolve);
       });
@@ -114,7 +114,7 @@ export class Rest {
   }
 }
 
-/** The API server of a kubeconfig's text, as its first user, who has a client certificate. */
+/** Creates a client from a kubeconfig's text, as its first user, which must have a client certificate. */
 export function restOf(kubeconfig: string): Rest {
   const config = parse(kubeconfig);
   const text = (base64: string) => Buffer.from(base64, 'base64').toString();

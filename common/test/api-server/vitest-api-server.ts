@@ -6,15 +6,18 @@ import type { WorkerApiServer } from './worker-api-server.ts';
 
 declare module 'vitest' {
   export interface ProvidedContext {
-    /** One for each worker; tests find theirs by `apiServer()` of worker-api-server.ts. */
+    /** One per worker. Tests get theirs from `apiServer()` in worker-api-server.ts. */
     apiServers: WorkerApiServer[];
   }
 }
 
-/** An API server for each worker of project `api`: the controllers of one file would react to the resources of another. */
+/**
+ * Starts one API server per worker of project `api`. On a shared server, one file's controllers would react to another
+ * file's resources.
+ */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const log: Log = (line) => process.stderr.write(`${line}\n`);
-  // What is not there yet is built now: no test has the minutes for it.
+  // Build missing programs now, because that takes longer than a test's timeout.
   await ensurePrograms(['kube-apiserver', 'kubectl'], log);
   await ensureSystemPrograms(['etcd'], log);
   const start = () => startApiServer({ name: 'vitest', log });

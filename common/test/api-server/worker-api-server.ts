@@ -3,7 +3,9 @@ import type { ApiServer } from './api-server.ts';
 
 export type WorkerApiServer = Pick<ApiServer, 'kubeconfig' | 'auditLog'>;
 
-/** The API server of the worker that runs this file. Files that run in it one after the other share it, so each makes namespaces of its own. */
+/**
+ * Returns this worker's API server. Files that run in the same worker share it, so each must create its own namespaces.
+ */
 export function apiServer(): WorkerApiServer {
   const worker = Number(process.env.VITEST_POOL_ID);
   const server = inject('apiServers')[worker - 1];

@@ -7,15 +7,18 @@ import { withLock } from './lock.ts';
 import { findProgram, run, searchPath } from './process.ts';
 
 const SOURCES = join(import.meta.dirname, '../../../tools/baselines');
-/** Files that say which modules a program of Go is built of. */
+/** Files that define a Go program's dependencies. */
 export const GO_MODULE = ['go.mod', 'go.sum'];
 
-/** The operator to compare with, as an executable. Built once for each state of its source, in a minute or two. */
+/**
+ * Returns the executable of the baseline operator for benchmarks. It is built once per source version, which takes a
+ * minute or two.
+ */
 export async function ensureBaselineOperator(log: (line: string) => void): Promise<string> {
   return ensureGoProgram('baseline-operator', join(SOURCES, 'baseline'), ['main.go'], log);
 }
 
-/** A program of Go, of these files besides its module's. */
+/** Builds and caches a Go program. `files` are its sources, excluding go.mod and go.sum. */
 export async function ensureGoProgram(
   name: string,
   source: string,
@@ -31,7 +34,7 @@ export async function ensureGoProgram(
   });
 }
 
-/** The signing loop to compare with, as an executable. */
+/** Returns the executable of the baseline signing loop for benchmarks. */
 export async function ensureBaselineSigner(log: (line: string) => void): Promise<string> {
   const source = join(SOURCES, 'baseline-c');
   return ensureBuilt('baseline-signer', source, ['sign.c'], log, async (target) => {
@@ -39,14 +42,14 @@ export async function ensureBaselineSigner(log: (line: string) => void): Promise
   });
 }
 
-/** Where a program is in the cache, once it is built: under the hash of its sources. */
+/** Returns a program's cache path, which contains the hash of its sources. */
 export async function builtPath(name: string, directory: string, files: readonly string[]): Promise<string> {
   const sources = await Promise.all(files.map((file) => readFile(join(directory, file))));
   const tag = createHash('sha256').update(Buffer.concat(sources)).digest('hex').slice(0, 12);
   return join(cacheDirectory(), 'bin', `${name}-${tag}`, name);
 }
 
-/** The program in the cache; a second process waits for the first. */
+/** Builds a program into the cache unless it is already there. A second process waits for the first. */
 export async function ensureBuilt(
   name: string,
   directory: string,

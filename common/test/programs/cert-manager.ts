@@ -5,17 +5,17 @@ import { dirname, join } from 'node:path';
 import { findProgram } from './process.ts';
 import { certManagerCrds, ensurePrograms, type Log, programPath } from './tools.ts';
 
-/** A real cert-manager beside an API server. */
+/** A real cert-manager that runs against a test API server. */
 export interface CertManager {
-  /** Its CRDs, YAML texts. */
+  /** cert-manager's CRDs as YAML. */
   readonly crds: readonly string[];
-  /** Starts its controller; the CRDs must be served. */
+  /** Starts the controller. The CRDs must already be served. */
   start(kubeconfig: string): Promise<{ stop(): Promise<void>; log(): string }>;
 }
 
 /**
- * cert-manager's controller, built from its Go module the first time and kept in the cache.
- * @returns why it cannot be had, where there is no Go and it is not built already
+ * Finds cert-manager's controller in the cache, building it from its Go module the first time.
+ * @returns `missing` with the reason if it is not cached and Go is unavailable
  */
 export async function findCertManager(log: Log = () => {}): Promise<CertManager | { readonly missing: string }> {
   const where = dirname(programPath('cert-manager'));

@@ -4,7 +4,7 @@ import { ensurePrograms, type Log } from './tools.ts';
 
 type Commands = Record<'kubectl' | 'helm', (args: readonly string[], options?: CommandOptions) => Promise<RunResult>>;
 
-/** kubectl and helm, built when first used, bound to one cluster. */
+/** Returns kubectl and helm commands bound to one cluster. The programs are built on first use. */
 export function clusterCommands(target: { kubeconfig: string; context?: string }, log: Log): Commands {
   const bound = (program: 'kubectl' | 'helm', contextFlag: string) => {
     return async (args: readonly string[], options: CommandOptions = {}) => {
@@ -15,7 +15,7 @@ export function clusterCommands(target: { kubeconfig: string; context?: string }
   return { kubectl: bound('kubectl', '--context'), helm: bound('helm', '--kube-context') };
 }
 
-/** Flags come first, so that they never end up behind a `--` of the caller's. */
+/** Builds the flags that select a cluster. Put them first, so that they never follow the caller's `--`. */
 export function targetFlags(target: { kubeconfig: string; context?: string }, contextFlag: string): string[] {
   return [`--kubeconfig=${target.kubeconfig}`, ...(target.context ? [`${contextFlag}=${target.context}`] : [])];
 }

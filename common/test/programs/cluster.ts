@@ -4,35 +4,38 @@ import type { Log } from './tools.ts';
 export interface CommandOptions {
   input?: string;
   timeoutMs?: number;
-  /** Resolve with the code instead of throwing when it is not 0. */
+  /** Resolve with a nonzero exit code instead of throwing. */
   allowFailure?: boolean;
 }
 
-/** An image as a docker-archive tarball, and the name with tag that is in it. */
+/** A docker-archive tarball, and the tagged image name in it. */
 export interface ImageFile {
   name: string;
   file: string;
 }
 
-/** A cluster to work with, wherever it came from. */
+/** A test cluster from any provider. */
 export interface Cluster {
   readonly name: string;
   readonly kind: 'given' | 'kind' | 'local';
-  /** File that ordinary kubectl on this machine can use. */
+  /** Path of a kubeconfig that works with kubectl on this host. */
   readonly kubeconfig: string;
-  /** Context in that file; its current one when undefined. */
+  /** Defaults to the kubeconfig's current context. */
   readonly context?: string;
-  /** The API server's audit log of writes and of programs' reads, where we started the API server; read it with audit.ts. */
+  /**
+   * Audit log of writes and of service accounts' reads, present if the test tools started the API server. Read it with
+   * audit.ts.
+   */
   readonly auditLog?: string;
   kubectl(args: readonly string[], options?: CommandOptions): Promise<RunResult>;
   helm(args: readonly string[], options?: CommandOptions): Promise<RunResult>;
-  /** Makes images usable by pods without any registry; those that are there already are left alone. */
+  /** Makes images available to pods without a registry. Images that are already loaded are skipped. */
   loadImages(archives: readonly ImageFile[]): Promise<void>;
-  /** Removes the cluster with all that is in it. One that was given is left as it is. */
+  /** Deletes the cluster and its contents. A `given` cluster is not touched. */
   down(): Promise<void>;
 }
 
-/** How a local cluster serves DNS. */
+/** DNS settings of a local cluster. */
 export interface ClusterDns {
   readonly domain: string;
   /** Namespace and labels of the CoreDNS pods. */
@@ -43,18 +46,18 @@ export interface ClusterDns {
 }
 
 export interface OpenOptions {
-  /** Clusters of different names run beside each other. */
+  /** Clusters with different names can run at the same time. */
   name: string;
-  /** Use an existing cluster: a context, of `kubeconfig` or of kubectl's usual file. */
+  /** Selects an existing cluster: a context of `kubeconfig` or of kubectl's default file. */
   context?: string;
   kubeconfig?: string;
-  /** What to try first where nothing is given. Default `kind`. */
+  /** Provider to try first if no cluster is given. Default `kind`. */
   prefer?: 'kind' | 'local';
-  /** Nodes of a local cluster that is started. Default 1. */
+  /** Number of Kubernetes nodes in a new local cluster. Default 1. */
   nodes?: number;
-  /** Images that all nodes of a local cluster have when it is started: much sooner than with `loadImages`. */
+  /** Images preloaded on all nodes of a new local cluster, which is much faster than `loadImages`. */
   images?: readonly ImageFile[];
-  /** DNS of a local cluster that is started. Default: as in kubeadm. */
+  /** DNS settings of a new local cluster. Defaults to those of kubeadm. */
   dns?: ClusterDns;
   log: Log;
 }

@@ -2,15 +2,17 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 
 const FIRST = 10_000;
-/** Each of vitest's workers has ports of its own: another one would take a free one, now and then, before the server does. */
+/**
+ * Each vitest worker has its own port range, so that another worker cannot take a free port before the server binds it.
+ */
 const WORKERS = 8;
 const PORTS_OF_ONE = 2_750;
 
 const given = new Set<number>();
 
 /**
- * A port on loopback for a server that a test is about to start, or that it stops and starts again. It is below those that systems give to
- * connections: one of them would take it otherwise.
+ * Finds a loopback port for a server that a test starts or restarts. The port is below the ephemeral range, where an
+ * outgoing connection could take it.
  */
 export async function freePort(): Promise<number> {
   const first = FIRST + (Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS) * PORTS_OF_ONE;

@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-test('bodies under one lock never overlap, and nothing stays behind', async () => {
+test('bodies under one lock never overlap, and no lock file remains', async () => {
   const file = join(directory, 'a', 'lock');
   let inside = 0;
   let most = 0;
@@ -37,7 +37,7 @@ test('a lock is released when its body throws, and taken over when its holder di
     () => Promise.reject(new Error('no')),
   );
   await expect(failing).rejects.toThrow('no');
-  // This process has the number, but not the start time: the holder is gone.
+  // Same pid but a different start time, so the holder has exited.
   await writeFile(file, JSON.stringify({ pid: process.pid, startTime: '1' }));
   const waited: number[] = [];
   expect(

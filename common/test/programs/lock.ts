@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { identify, isAlive, type ProcessIdentity } from './process.ts';
 
 /**
- * Runs `body` while no other process on this machine holds the same lock file. A lock whose holder died is taken over.
- * `waiting` is called once, with the holder's pid, when we have to wait.
+ * Runs `body` while holding a host-wide lock file. A lock whose holder died is taken over. If the lock is busy,
+ * `waiting` is called once with the holder's pid.
  */
 export async function withLock<T>(file: string, waiting: (pid: number) => void, body: () => Promise<T>): Promise<T> {
   await mkdir(dirname(file), { recursive: true });
@@ -12,7 +12,7 @@ export async function withLock<T>(file: string, waiting: (pid: number) => void, 
   await writeFile(mine, JSON.stringify(identify(process.pid)));
   try {
     await acquire(file, mine, waiting);
-    await rm(mine); // the lock is a link to the same file; a holder that is killed leaves only that
+    await rm(mine); // The lock is a hard link to this file, so a killed holder leaves only the lock.
     try {
       return await body();
     } finally {
@@ -35,7 +35,7 @@ async function acquire(file: string, mine: string, waiting: (pid: number) => voi
       await new Promise((resolve) => setTimeout(resolve, 200));
       continue;
     }
-    // Two processes may see the same dead holder: rename is atomic, and whoever moved a living lock puts it back.
+    // Two processes may see the same dead holder. rename is atomic, and a process that moved a live lock puts it back.
     const aside = `${mine}.stale`;
     try {
       await rename(file, aside);

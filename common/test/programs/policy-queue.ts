@@ -1,2 +1,2 @@
-/** Queue of the kernel on which packets wait for the network policy agent's verdict (its default number). */
+/** Kernel queue on which packets wait for the network policy agent's verdict. This is the agent's default number. */
 export const POLICY_QUEUE = 100;

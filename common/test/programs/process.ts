@@ -7,9 +7,9 @@ export interface RunOptions {
   input?: string | Buffer;
   cwd?: string;
   env?: NodeJS.ProcessEnv;
-  /** Milliseconds; the command is killed after that. Default: no limit. */
+  /** The command is killed after this time. Default: no limit. */
   timeoutMs?: number;
-  /** Resolve with the code instead of throwing when it is not 0. */
+  /** Resolve with a nonzero exit code instead of throwing. */
   allowFailure?: boolean;
   signal?: AbortSignal;
 }
@@ -20,7 +20,7 @@ export interface RunResult {
   code: number;
 }
 
-/** A command that did not end with code 0; the message carries the end of what it wrote to stderr. */
+/** A command failed or timed out. The message includes the tail of its stderr. */
 export class CommandError extends Error {
   readonly result: RunResult;
 
@@ -33,7 +33,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs one program with an argument array (never a shell) and collects what it wrote. */
+/** Runs a program without a shell and collects its output. */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -68,26 +68,29 @@ export function run(command: string, args: readonly string[], options: RunOption
       else if (result.code !== 0 && !options.allowFailure) reject(new CommandError(command, args, result));
       else resolve(result);
     });
-    // A program that ends without reading its input is judged by its exit code, not by our broken pipe.
+    // Ignore a broken pipe: if a program exits without reading its input, only its exit code matters.
     child.stdin?.on('error', () => {});
     child.stdin?.end(options.input);
   });
 }
 
-/** A process that cannot be mistaken for a later one that got the same number. */
+/** A pid with its start time, which distinguishes the process from a later one that reuses the pid. */
 export interface ProcessIdentity {
   pid: number;
-  /** Clock ticks since boot (field 22 of /proc/pid/stat); '' where /proc does not exist. */
+  /** Clock ticks since boot (field 22 of /proc/pid/stat). Empty on systems without /proc. */
   startTime: string;
 }
 
-/** State letter and start time from a /proc/pid/stat line; the command name may hold blanks and brackets. */
+/** Parses the state and start time from a /proc/pid/stat line. The command name may contain spaces and parentheses. */
 export function parseStat(line: string): { state: string; startTime: string } {
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
   return { state: fields[0] ?? '', startTime: fields[19] ?? '' };
 }
 
-/** Who has this pid now; undefined when nobody (or only a zombie) has it. `proc` is the root of the procfs to ask. */
+/**
+ * Identifies the process with this pid. Returns undefined if there is none or it is a zombie. `proc` is the procfs
+ * root.
+ */
 export function identify(pid: number, proc = '/proc'): ProcessIdentity | undefined {
   try {
     const { state, startTime } = parseStat(readFileSync(join(proc, String(pid), 'stat'), 'utf8'));
@@ -103,19 +106,19 @@ export function identify(pid: number, proc = '/proc'): ProcessIdentity | undefin
   }
 }
 
-/** Whether that very process still runs. */
+/** Whether the identified process is still running. */
 export function isAlive(identity: ProcessIdentity, proc = '/proc'): boolean {
   return identify(identity.pid, proc)?.startTime === identity.startTime;
 }
 
-/** SIGKILLs that very process, if it still runs, and waits (at most 10 s) until it is gone. */
+/** Sends SIGKILL to the identified process if it is still running, and waits up to 10 s for it to exit. */
 export async function end(identity: ProcessIdentity): Promise<void> {
   if (!isAlive(identity)) return;
   process.kill(identity.pid, 'SIGKILL');
   await until(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });
 }
 
-/** Waits for a condition, asked every `everyMs`; throws `what` and the last error when `timeoutMs` is over. */
+/** Polls a condition every `everyMs`. After `timeoutMs`, throws with `what` and the last error. */
 export async function until(
   condition: () => boolean | Promise<boolean>,
   options: { timeoutMs: number; everyMs?: number; what: string },
@@ -137,7 +140,7 @@ export async function until(
   }
 }
 
-/** PATH plus the sbin folders, which a user's PATH often lacks. */
+/** Returns PATH plus the sbin and Go directories, which a user's PATH often lacks. */
 export function searchPath(environment: NodeJS.ProcessEnv = process.env): string {
   const parts = (environment.PATH ?? '').split(delimiter).filter(Boolean);
   for (const extra of ['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/local/go/bin']) {
@@ -146,7 +149,7 @@ export function searchPath(environment: NodeJS.ProcessEnv = process.env): string
   return parts.join(delimiter);
 }
 
-/** Full path of a program of the system, or undefined. */
+/** Finds a program on the search path. */
 export async function findProgram(name: string): Promise<string | undefined> {
   for (const directory of searchPath().split(delimiter)) {
     const path = join(directory, name);

@@ -21,9 +21,9 @@ export interface TestRegistry {
   readonly storage: string;
   /** The login as a Docker config.json, which is also the content of a `kubernetes.io/dockerconfigjson` Secret. */
   readonly authFile: string;
-  /** Variables with which podman and Helm trust the CA and are logged in. */
+  /** Environment variables that make podman and Helm trust the CA and log in. */
   readonly env: Readonly<Record<string, string>>;
-  /** Serves the same storage on the same address, for example in another network namespace. */
+  /** Command that serves the same storage on the same address, for example in another network namespace. */
   readonly command: readonly [string, ...string[]];
   /** Stops the process and removes its files. */
   stop(): Promise<void>;
@@ -54,7 +54,7 @@ export async function startRegistry(log: Log = () => {}): Promise<TestRegistry> 
   const authFile = await write('config.json', JSON.stringify({ auths }));
 
   const command = [programs['docker-registry'], 'serve', configFile] as const;
-  // It reads every REGISTRY_* variable as configuration, REGISTRY_AUTH_FILE included.
+  // Empty environment: the registry reads every REGISTRY_* variable as configuration, including REGISTRY_AUTH_FILE.
   const child = spawn(command[0], command.slice(1), { stdio: 'ignore', env: {} });
   const exited = once(child, 'exit');
   const stop = async (): Promise<void> => {
@@ -74,7 +74,7 @@ export async function startRegistry(log: Log = () => {}): Promise<TestRegistry> 
   return { host, username, password, caFile, configFile, storage, authFile, env, command, stop };
 }
 
-/** The CA is alone in the folder `trust`, for SSL_CERT_DIR. */
+/** Writes the CA alone into the directory `trust`, for use as SSL_CERT_DIR. */
 async function writeCertificates(folder: string): Promise<{ caFile: string; certificate: string; key: string }> {
   const request = 'req -x509 -nodes -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256';
   const issue = (args: string) => run('openssl', `${request} ${args}`.split(' '), { cwd: folder });

@@ -37,8 +37,8 @@ export type SystemProgram = keyof typeof PACKAGES;
 const CNI_DIRECTORIES = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 
 /**
- * Full paths of programs of the distribution. What is missing is installed with apt where that is possible (root on
- * Debian or Ubuntu), else one line says what to install.
+ * Returns the paths of distribution programs. As root on Debian or Ubuntu, missing ones are installed with apt.
+ * Otherwise the error names the packages to install.
  */
 export async function ensureSystemPrograms<P extends SystemProgram>(
   programs: readonly P[],
@@ -59,7 +59,7 @@ export async function ensureSystemPrograms<P extends SystemProgram>(
   return found as Record<P, string>;
 }
 
-/** Package names for programs, each once. */
+/** Lists the distinct packages that provide the programs. */
 export function packagesOf(programs: readonly SystemProgram[]): string[] {
   return [...new Set(programs.map((program) => PACKAGES[program]))].sort();
 }
@@ -90,7 +90,7 @@ export async function canInstall(): Promise<boolean> {
   return process.getuid?.() === 0 && (await findProgram('apt-get')) !== undefined;
 }
 
-/** Installs packages without letting their services start: an etcd or containerd of the machine's own is not wanted. */
+/** Installs packages without starting their services, because a system-wide etcd or containerd is not wanted. */
 export function installPackages(packages: string[], log: Log): Promise<void> {
   // Images and the cluster are prepared at the same time, and a second apt-get would fail on dpkg's lock.
   return withLock(
@@ -112,7 +112,7 @@ async function aptInstall(packages: string[], log: Log): Promise<void> {
   try {
     const first = await run('apt-get', args, { env, allowFailure: true });
     if (first.code === 0) return;
-    await run('apt-get', ['update'], { env }); // lists may be missing or old
+    await run('apt-get', ['update'], { env }); // The package lists may be missing or outdated.
     await run('apt-get', args, { env });
   } finally {
     if (ours) await rm(policy, { force: true });

@@ -31,8 +31,8 @@ const CERT_MANAGER_CONTROLLERS = [
 ];
 
 /**
- * cert-manager's controller: its own control loops for CA issuers, under a main function of ours. The program that it releases is a module that
- * is not published, and draws in the clients of all clouds.
+ * A main package that runs cert-manager's controllers for CA issuers. The upstream controller program is an unpublished
+ * module, and it links the clients of all clouds.
  */
 export const CERT_MANAGER_MAIN = `package main
 
@@ -96,8 +96,8 @@ func main() {
 `;
 
 /**
- * HashiCorp's vault in memory, with the key/value engine and AppRole alone, under a main function of ours: the program that it releases draws in
- * the clients of all clouds and databases. It is built for tests where they run, and is part of nothing that is released.
+ * A main package for an in-memory HashiCorp Vault with only the key/value engine and AppRole. The upstream program
+ * links the clients of all clouds and databases. This is built on the test host and is never released.
  */
 export const VAULT_MAIN = `package main
 
@@ -192,10 +192,10 @@ func main() {
 `;
 
 /**
- * The network policy agent: the controller of kube-network-policies under a main function of ours, for the sake of the table's name. At every change of
- * a pod the controller makes its nftables rules anew, and Linux drops whatever waits in a queue when a hook is taken away: a DNS question of any pod is
- * lost, and asked again only after 5 s. What sends packets to the agent is here another's (`divertPolicyTraffic`), so the table has a name that
- * Linux refuses, and no hook ever comes or goes.
+ * A main package for the kube-network-policies controller, which exists to override the nftables table name. The
+ * controller recreates its rules on every pod change, and Linux drops queued packets when a hook is removed. A lost DNS
+ * query is retried only after 5 s. `divertPolicyTraffic` sends packets to the agent instead, and the table gets a name
+ * that Linux refuses, so no hook is ever added or removed.
  */
 export const NETWORK_POLICIES_MAIN = `package main
 
@@ -278,7 +278,10 @@ sigs.k8s.io/network-policy-api v0.1.6-0.20250401132235-45061d10895e h1:b5Vm5aa0I
 sigs.k8s.io/network-policy-api v0.1.6-0.20250401132235-45061d10895e/go.mod h1:8J+z3UB9HgeqbmYprl6OKIobEDv27A3KRHPcteJ61rw=
 `;
 
-/** The two commands of Argo CD that sync an Application. Its own main package also links the API server, UI and notifications. */
+/**
+ * A main package with the two Argo CD commands that sync an Application. The upstream one also links the API server, UI
+ * and notifications.
+ */
 export const ARGO_CD_MAIN = `package main
 
 import (

@@ -4,12 +4,12 @@ import { targetFlags } from './cluster-commands.ts';
 import { packagesOf } from './system-programs.ts';
 import { isRecentGo, stagedModules } from './tools.ts';
 
-test('Go 1.24 and newer will do', () => {
+test('accepts Go 1.24 and newer', () => {
   const versions = ['go1.23.9', 'go1.24', 'go1.26.8', 'go2.0', 'devel go1.25-abc', 'nonsense', ''];
   expect(versions.filter(isRecentGo)).toEqual(['go1.24', 'go1.26.8', 'go2.0', 'devel go1.25-abc']);
 });
 
-test('the staged modules of a go.mod are those required as v0.0.0, each once', () => {
+test('lists each module that a go.mod requires as v0.0.0 once', () => {
   const goMod = `require (
 \tk8s.io/api v0.0.0
 \tk8s.io/klog/v2 v2.130.1
@@ -24,7 +24,7 @@ replace (
   expect(stagedModules(goMod)).toEqual(['k8s.io/api', 'k8s.io/cri-api']);
 });
 
-test('packages are named once', () => {
+test('lists each package once', () => {
   expect(packagesOf(['nsenter', 'etcd', 'unshare', 'containerd', 'ctr'])).toEqual([
     'containerd',
     'etcd-server',
@@ -32,7 +32,7 @@ test('packages are named once', () => {
   ]);
 });
 
-test('the cache follows its own variable, then XDG, then the home folder', () => {
+test('the cache directory comes from QUORUM_OPERATOR_CACHE, then XDG_CACHE_HOME, then the home directory', () => {
   expect(cacheDirectory({ QUORUM_OPERATOR_CACHE: '/q', XDG_CACHE_HOME: '/x' })).toBe('/q');
   expect(cacheDirectory({ XDG_CACHE_HOME: '/x' })).toBe('/x/quorum-operator');
   expect(cacheDirectory({})).toMatch(/\/\.cache\/quorum-operator$/);
@@ -46,7 +46,7 @@ test('a cluster name that could leave its folder is refused', () => {
   }
 });
 
-test('commands are bound to a file, and to a context where one is given', () => {
+test('passes the kubeconfig to commands, and the context if one is given', () => {
   expect(targetFlags({ kubeconfig: '/k' }, '--context')).toEqual(['--kubeconfig=/k']);
   expect(targetFlags({ kubeconfig: '/k', context: 'c' }, '--kube-context')).toEqual([
     '--kubeconfig=/k',

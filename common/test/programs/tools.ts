@@ -29,7 +29,7 @@ import {
 export type Log = (line: string) => void;
 
 export const VERSIONS = {
-  // Both as conda-forge has them, too.
+  // conda-forge also has these Kubernetes and Helm versions.
   kubernetes: 'v1.34.3',
   helm: 'v3.19.0',
   coredns: 'v1.13.1',
@@ -41,10 +41,10 @@ export const VERSIONS = {
   age: 'v1.2.1',
   versitygw: 'v1.8.0',
   seaweedfs: '4.18',
-  // Later ones are under a licence that is none for open source.
+  // Later versions are not under an open-source licence.
   vault: 'v1.14.1',
   cloudNativePg: 'v1.30.2',
-  // The module with the CRDs; the programs beside it are not run here.
+  // Only the module with the CRDs is used. Its controllers are not run.
   externalSnapshotter: 'v8.7.0',
   argoCd: 'v3.2.0',
   kustomizeController: 'v1.7.3',
@@ -57,24 +57,24 @@ const EXTERNAL_SNAPSHOTTER = 'github.com/kubernetes-csi/external-snapshotter/cli
 const ARGO_CD = 'github.com/argoproj/argo-cd/v3';
 const KUSTOMIZE_CONTROLLER = 'github.com/fluxcd/kustomize-controller';
 
-/** Kubernetes' own libraries are released as v0.x of the same number. */
+/** Kubernetes 1.x releases its staging libraries as v0.x. */
 const STAGING = VERSIONS.kubernetes.replace(/^v1\./, 'v0.');
 
 interface Recipe {
   /** Folder under `bin/` and `build/` of the cache. */
   directory: string;
-  /** What to expect on two cores, for the progress line. */
+  /** Expected build time on two cores, for the progress line. */
   duration: string;
-  /** Go package of the program, `.` for the one we write ourselves. */
+  /** Go package of the program, or `.` for a main package from tool-sources.ts. */
   package: string;
   ldflags: string;
   /** Further flags of `go build`. */
   flags?: readonly string[];
-  /** Path of that module; one inside another module's may use what is internal there. */
+  /** Path of the build module. A path inside another module can import that module's internal packages. */
   path?: string;
   /** Fills an empty build folder with a Go module that can build the package. */
   module: (build: Build) => Promise<void>;
-  /** The same from conda-forge. */
+  /** The same program as a conda-forge package. */
   packaged?: Packaged;
 }
 
@@ -85,7 +85,7 @@ interface Packaged {
   name: string;
   /** Without `v`. */
   version: string;
-  /** All that we need of it. */
+  /** The programs to take from the package. */
   programs: readonly string[];
 }
 
@@ -141,7 +141,7 @@ const RECIPES = {
     directory: `helm-${VERSIONS.helm}`,
     duration: 'about 3 minutes',
     package: 'helm.sh/helm/v3/cmd/helm',
-    // Without these, `helm template` and `helm lint` judge charts as Kubernetes 1.20 would.
+    // Without these, `helm template` and `helm lint` assume Kubernetes 1.20.
     ldflags: [
       `-X helm.sh/helm/v3/internal/version.version=${VERSIONS.helm}`,
       ...['chartutil', 'lint/rules'].flatMap((name) => [
@@ -159,7 +159,7 @@ const RECIPES = {
     ldflags: '',
     module: (build) => toolModule(build, `sigs.k8s.io/kind@${VERSIONS.kind}`),
   },
-  // The tool that backups must be readable by.
+  // Tests check that this tool can decrypt backups.
   age: {
     directory: `age-${VERSIONS.age}`,
     duration: 'some seconds',
@@ -237,7 +237,7 @@ const RECIPES = {
   },
 } satisfies Record<Program, Recipe | PackageOnly>;
 
-/** Where a program is kept once built: `<cache>/bin/<name>-<version>/<program>`. */
+/** Returns a program's cache path: `<cache>/bin/<name>-<version>/<program>`. */
 export function programPath(program: Program): string {
   return join(cacheDirectory(), 'bin', RECIPES[program].directory, program);
 }
@@ -245,7 +245,9 @@ export function programPath(program: Program): string {
 /** Root always gets the pinned versions, which the local cluster is tested with. */
 const FROM_PATH_WITHOUT_ROOT: readonly Program[] = ['kind', 'kubectl', 'helm'];
 
-/** A program that needs no download or build: from the cache, else (kind, kubectl and helm without root) from PATH. */
+/**
+ * Finds a program without downloading or building it: in the cache, or on PATH for kind, kubectl and helm without root.
+ */
 export async function findTool(program: Program): Promise<string | undefined> {
   if (await isExecutable(programPath(program))) return programPath(program);
   return process.getuid?.() !== 0 && FROM_PATH_WITHOUT_ROOT.includes(program) ? findProgram(program) : undefined;
@@ -266,8 +268,9 @@ export function hasGo(): Promise<boolean> {
 }
 
 /**
- * Full paths of programs; see `findTool`. The first time they are installed from conda-forge, where micromamba is at hand and has them, else built from their Go modules. Two
- * processes that want the same program do it once: the second waits. A program appears under its final name only when it is complete.
+ * Returns the paths of programs; see `findTool`. Missing programs are installed from conda-forge if micromamba can
+ * provide them, or else built from their Go modules. If two processes need the same program, the second waits. A
+ * program gets its final name only when it is complete.
  */
 export async function ensurePrograms<P extends Program>(programs: readonly P[], log: Log): Promise<Record<P, string>> {
   const ensure = async (program: P): Promise<[P, string]> => {
@@ -302,7 +305,7 @@ async function build(program: Program, path: string, log: Log): Promise<void> {
   });
 }
 
-/** @returns false where it cannot be had in this way */
+/** @returns false if micromamba is missing or the installation fails */
 async function install({ name, version, programs }: Packaged, folder: string, log: Log): Promise<boolean> {
   const micromamba = await findProgram('micromamba');
   if (micromamba === undefined) return false;
@@ -310,7 +313,7 @@ async function install({ name, version, programs }: Packaged, folder: string, lo
   const prefix = await mkdtemp(join(cacheDirectory(), 'build', `${name}-`));
   try {
     const source = ['--override-channels', '--channel', 'conda-forge'];
-    // What it keeps of its own goes with the rest, and it reads nobody's settings.
+    // Keep micromamba's own files in the temporary prefix. --no-rc makes it ignore user settings.
     const env = { ...process.env, MAMBA_ROOT_PREFIX: join(prefix, 'root') };
     await run(
       micromamba,
@@ -338,7 +341,7 @@ async function install({ name, version, programs }: Packaged, folder: string, lo
   }
 }
 
-/** Makes the Go module once; the file `ready` tells a complete one from one whose making was interrupted. */
+/** Creates the Go module once. The file `ready` distinguishes a complete module from an interrupted attempt. */
 async function prepare(build: Build, recipe: Recipe): Promise<void> {
   const ready = join(build.directory, 'ready');
   if (await exists(ready)) return;
@@ -362,7 +365,10 @@ function kubernetes(program: (typeof KUBERNETES_PROGRAMS)[number]): Recipe {
   };
 }
 
-/** Kubernetes requires its own libraries as v0.0.0 and replaces them by folders: a user must name real versions. */
+/**
+ * Kubernetes requires its staging libraries as v0.0.0 and replaces them with local folders, so a dependent module must
+ * pin real versions.
+ */
 async function kubernetesModule(build: Build): Promise<void> {
   const source = await sourceOf(build, `k8s.io/kubernetes@${VERSIONS.kubernetes}`);
   const staged = stagedModules(await readFile(join(source, 'go.mod'), 'utf8'));
@@ -383,7 +389,7 @@ async function toolModule(build: Build, target: string): Promise<void> {
   await build.go(['get', '-tool', target]);
 }
 
-/** CoreDNS with the plugins a cluster needs; the full set would draw in three cloud SDKs. */
+/** Builds CoreDNS with only the plugins that a cluster needs. The full set would pull in three cloud SDKs. */
 async function corednsModule(build: Build): Promise<void> {
   await writeFile(join(build.directory, 'main.go'), COREDNS_MAIN);
   const libraries = ['api', 'apimachinery', 'client-go'].map((name) => `-require=k8s.io/${name}@${STAGING}`);
@@ -433,38 +439,38 @@ async function requireWithReplacements(build: Build, module: string): Promise<vo
   await copyText(join(source, 'go.sum'), join(build.directory, 'go.sum'));
 }
 
-/** Folder of a module in Go's cache, downloaded when it is not there. */
+/** Returns a module's directory in Go's cache, downloading it if needed. */
 async function sourceOf({ go }: Pick<Build, 'go'>, module: string): Promise<string> {
   return (JSON.parse(await go(['mod', 'download', '-json', module])) as { Dir: string }).Dir;
 }
 
-/** The folder with cert-manager's CRDs, of the version that is built; kept beside the program. */
+/** Returns the cached directory of cert-manager's CRDs, for the pinned version. */
 export function certManagerCrds(): Promise<string> {
   const folder = dirname(programPath('cert-manager'));
   return keepText(folder, 'crds', `${CERT_MANAGER}@${VERSIONS.certManager}`, join('deploy', 'crds'));
 }
 
-/** The file that installs CloudNativePG, of the version that is built; kept beside the program. */
+/** Returns the cached CloudNativePG install manifest, for the pinned version. */
 export function cloudNativePgManifest(): Promise<string> {
   const file = join('releases', `cnpg-${VERSIONS.cloudNativePg.slice(1)}.yaml`);
   const folder = dirname(programPath('cloudnative-pg'));
   return keepText(folder, 'install.yaml', `${CLOUDNATIVE_PG}@${VERSIONS.cloudNativePg}`, file);
 }
 
-/** The manifest that installs Argo CD without its UI and API server, of the version that is built. */
+/** Returns the cached manifest that installs Argo CD without its UI and API server, for the pinned version. */
 export function argoCdManifest(): Promise<string> {
   const folder = dirname(programPath('argocd'));
   return keepText(folder, 'install.yaml', `${ARGO_CD}@${VERSIONS.argoCd}`, join('manifests', 'core-install.yaml'));
 }
 
-/** The file with the CRD of Flux's Kustomization, of the version that is built. */
+/** Returns the cached CRD file of Flux's Kustomization, for the pinned version. */
 export function kustomizationCrd(): Promise<string> {
   const file = join('config', 'crd', 'bases', 'kustomize.toolkit.fluxcd.io_kustomizations.yaml');
   const folder = dirname(programPath('kustomize-controller'));
   return keepText(folder, 'crd.yaml', `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`, file);
 }
 
-/** The files with the CRDs of VolumeSnapshots, their contents and classes. */
+/** Returns the CRD files of VolumeSnapshots, their contents and their classes. */
 export async function snapshotCrds(): Promise<string[]> {
   const version = VERSIONS.externalSnapshotter;
   const folder = join(cacheDirectory(), 'bin', `external-snapshotter-${version}`);
@@ -472,7 +478,7 @@ export async function snapshotCrds(): Promise<string[]> {
   return (await readdir(crds)).filter((name) => name.startsWith('snapshot.')).map((name) => join(crds, name));
 }
 
-/** A file or folder of a module, copied into a folder of the cache. @returns its path */
+/** Copies a file or directory from a Go module into the cache. @returns its path */
 async function keepText(folder: string, name: string, module: string, path: string): Promise<string> {
   const kept = join(folder, name);
   if (await exists(kept)) return kept;
@@ -482,7 +488,7 @@ async function keepText(folder: string, name: string, module: string, path: stri
   const partial = await mkdtemp(`${kept}.`);
   try {
     await copyText(join(source, path), join(partial, name));
-    // Whoever is second finds that of the first, which holds the same.
+    // If another process won the race, its copy is identical.
     await rename(join(partial, name), kept).catch(() => {});
   } finally {
     await rm(partial, { recursive: true });
@@ -490,7 +496,10 @@ async function keepText(folder: string, name: string, module: string, path: stri
   return kept;
 }
 
-/** Copies a text file, or a folder of them; not their modes, since what Go keeps is read-only and nobody could remove a folder that is. */
+/**
+ * Copies a text file or directory without its modes. Go's module cache is read-only, and a read-only copy could not be
+ * removed.
+ */
 async function copyText(from: string, to: string): Promise<void> {
   if (!(await stat(from)).isDirectory()) return writeFile(to, await readFile(from));
   await mkdir(to);
@@ -514,7 +523,7 @@ async function runGo(go: string, directory: string, args: string[]): Promise<str
   const env = {
     ...process.env,
     PATH: searchPath(),
-    CGO_ENABLED: '0', // the programs also run in images without a C library
+    CGO_ENABLED: '0', // The programs also run in images without a C library.
     GOFLAGS: [process.env.GOFLAGS, '-buildvcs=false'].filter(Boolean).join(' '),
     GOWORK: 'off',
   };

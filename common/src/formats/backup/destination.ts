@@ -1,29 +1,30 @@
-/** Where backups lie: a folder a backup, which holds the archive and, written last, its manifest. */
+/** Backup storage. Each backup is a folder with its archive and a manifest, which is written last. */
 import { ARCHIVE_FILE } from './archive.ts';
 import { CHAIN_FILE } from './chain.ts';
 import { AccessDeniedError, BackupError, ignoreDenied } from './failure.ts';
 import { MANIFEST_FILE, type Manifest, manifestSchema, newestFirst, type Stored, VERIFIED_FILE } from './manifest.ts';
 
-/** Files by path, with `/`, below the QuorumBackup's own folder. Errors are BackupErrors. */
+/** File storage below one QuorumBackup's folder. Paths use `/`. Methods throw BackupError. */
 export interface Destination {
-  /** In words, for messages. */
+  /** Description of the destination, for messages. */
   readonly where: string;
-  /** @param file a file of this machine that is sent */
+  /** @param file local file to upload */
   putFile(path: string, file: string, size: number, sha256: string): Promise<void>;
   putText(path: string, text: string): Promise<void>;
-  /** Undefined when there is no such file. */
+  /** Returns undefined if the file does not exist. */
   getText(path: string): Promise<string | undefined>;
   read(path: string): Promise<AsyncIterable<Uint8Array>>;
-  /** Bytes of the file; undefined when there is no such file. */
+  /** Returns the size in bytes, or undefined if the file does not exist. */
   size(path: string): Promise<number | undefined>;
-  /** Names of the folders. */
+  /** Lists the names of the backup folders. */
   folders(): Promise<string[]>;
   removeFolder(name: string, files: readonly string[]): Promise<void>;
 }
 
 /**
- * The archive first and the manifest last: what has no manifest is no backup, and nothing of it stays.
- * @throws BackupError also when there is a backup of this name, which is left as it is
+ * Uploads a backup. The manifest goes last, because a folder without one does not count as a backup. A failed upload is
+ * removed.
+ * @throws BackupError, also if a backup with this name exists; that backup is not modified
  */
 export async function store(
   destination: Destination,
@@ -46,13 +47,13 @@ export async function store(
     await destination.putFile(`${name}/${file}`, archive, size, sha256);
     await destination.putText(`${name}/${MANIFEST_FILE}`, `${JSON.stringify(manifest, null, 2)}\n`);
   } catch (error) {
-    // where this fails, too, the next backup does it
+    // If the cleanup fails too, the next backup removes the leftovers.
     await remove(destination, name).catch(() => undefined);
     throw error;
   }
 }
 
-/** @throws Error when it is not there or is none */
+/** @throws Error when the manifest is missing or damaged */
 export async function readManifest(destination: Destination, name: string): Promise<Manifest> {
   const text = await destination.getText(`${name}/${MANIFEST_FILE}`);
   if (text === undefined) throw new Error(`${destination.where} contains no backup named ${name}`);
@@ -61,12 +62,12 @@ export async function readManifest(destination: Destination, name: string): Prom
   return parsed.data;
 }
 
-/** Complete backups, newest first. Folders without a readable manifest are left out, and left alone. */
+/** Lists complete backups, newest first. Folders without a readable manifest are skipped. */
 export async function list(destination: Destination): Promise<Stored[]> {
   return (await survey(destination)).stored;
 }
 
-/** Complete backups, newest first, and names of folders without a manifest. */
+/** Contents of a destination: complete backups, newest first, and the names of folders without a manifest. */
 export interface Survey {
   readonly stored: Stored[];
   readonly incomplete: string[];
@@ -74,7 +75,7 @@ export interface Survey {
   readonly damaged: string[];
 }
 
-/** Folders that are read at once. A bucket without retention grows to thousands. */
+/** Folders read concurrently. A bucket without retention can grow to thousands. */
 const AT_ONCE = 16;
 
 export async function survey(destination: Destination): Promise<Survey> {
@@ -95,15 +96,15 @@ export async function survey(destination: Destination): Promise<Survey> {
   return { stored: newestFirst(stored, new Date()), incomplete, damaged };
 }
 
-/** @param restored its archive passed a restore test */
+/** @param restored whether the backup's archive passed a restore test */
 export function storedOf({ name, time, restoreTest, snapshot, network }: Manifest, restored: boolean): Stored {
   const verified = restored && snapshot?.unopened === undefined;
   return { name, time, restored, verified, restoreTest, snapshot: snapshot?.name, network };
 }
 
 /**
- * The destination itself, or, if the credentials may not list it, a view in which only the known backups exist.
- * @returns `denied` when the view is such a substitute
+ * Returns the destination, or a view with only the known backups if the credentials may not list it.
+ * @returns the view, and `denied` if listing was refused
  */
 export async function listable(
   destination: Destination,
@@ -129,9 +130,9 @@ export async function listable(
 }
 
 /**
- * Names of what failed backups left: folders of this QuorumBackup without a manifest, and archives whose restore test failed or was
- * interrupted. While no backup has passed a restore test, the newest such archive stays.
- * @param backup name of the QuorumBackup, none of whose backups is being written
+ * Lists the leftovers of failed backups: this QuorumBackup's folders without a manifest, and archives whose restore
+ * test failed or was interrupted. The newest such archive is kept until some backup has passed a restore test.
+ * @param backup name of the QuorumBackup, which must have no backup in progress
  */
 export function leftovers({ stored, incomplete }: Pick<Survey, 'stored' | 'incomplete'>, backup: string): string[] {
   const ours = incomplete.filter(
@@ -142,12 +143,11 @@ export function leftovers({ stored, incomplete }: Pick<Survey, 'stored' | 'incom
   return [...ours, ...(proved ? failed : failed.slice(1))];
 }
 
-/** Deletes the `leftovers`. */
 export async function removeLeftovers(destination: Destination, backup: string): Promise<void> {
   for (const name of leftovers(await survey(destination), backup)) await remove(destination, name);
 }
 
-/** The manifest goes first: a backup that is half deleted is none. */
+/** Deletes a backup. The manifest goes first, so that a half-deleted backup is not listed. */
 export function remove(destination: Destination, name: string): Promise<void> {
   return destination.removeFolder(name, [MANIFEST_FILE, VERIFIED_FILE, ARCHIVE_FILE, CHAIN_FILE]);
 }

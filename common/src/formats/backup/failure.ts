@@ -1,4 +1,4 @@
-/** Why a backup failed, as the operator's condition says it. */
+/** Reason for a failed backup, as shown in the QuorumBackup's condition. */
 export type FailureReason =
   | 'DestinationUnreachable'
   | 'DestinationRefused'
@@ -7,7 +7,7 @@ export type FailureReason =
   | 'RestoreFailed'
   | 'BackupFailed';
 
-/** A failure whose message names what failed and what to do, without secrets. */
+/** A backup failure. The message gives the cause and the remedy, and contains no secrets. */
 export class BackupError extends Error {
   override name = 'BackupError';
   readonly reason: FailureReason;
@@ -18,19 +18,21 @@ export class BackupError extends Error {
   }
 }
 
-/** The credentials are valid but lack a permission. Without permission to list, S3 answers so for a missing key too. */
+/**
+ * The credentials are valid but lack a permission. Without permission to list, S3 also returns this for a missing key.
+ */
 export class AccessDeniedError extends BackupError {
   constructor(message: string) {
     super('DestinationRefused', message);
   }
 }
 
-/** For `catch`: undefined if access was denied; any other error is rethrown. */
+/** `catch` handler that returns undefined if access was denied, and rethrows any other error. */
 export function ignoreDenied(error: unknown): undefined {
   if (!(error instanceof AccessDeniedError)) throw error;
 }
 
-/** A database is tried in memory, of which there is too little: that is no fault of the backup. */
+/** Error for a database that does not fit in the restore test's memory. It does not mean that the backup is damaged. */
 export function noRoom(what: string): BackupError {
   return new BackupError(
     'BackupFailed',
@@ -38,7 +40,7 @@ export function noRoom(what: string): BackupError {
   );
 }
 
-/** What a container says when it ends, in its termination message; 4096 bytes at most. */
+/** Termination message of a backup container. At most 4096 bytes. */
 export type Outcome =
   | { readonly ok: false; readonly reason: FailureReason; readonly message: string }
   | {
@@ -50,14 +52,14 @@ export type Outcome =
         readonly sha256: string;
         readonly verified: boolean;
         readonly restoreTriedAt?: string;
-        /** What of it no restore could try, and why. */
+        /** Contents that the restore test could not check, and why. */
         readonly untried?: string;
         readonly contents: readonly string[];
       };
       readonly kept: readonly { readonly name: string; readonly verified: boolean }[];
-      /** How many backups the destination holds, if `kept` names only the newest. */
+      /** Number of backups at the destination, if `kept` lists only the newest. */
       readonly keptCount?: number;
-      /** Why retention was not applied in full. The backup itself is good. */
+      /** Reason why retention was not fully applied. The backup itself succeeded. */
       readonly retentionFailure?: string;
       /** VolumeSnapshots of backups that retention has deleted. */
       readonly snapshots?: readonly string[];

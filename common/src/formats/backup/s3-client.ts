@@ -16,7 +16,7 @@ export interface WebIdentity {
   readonly roleArn: string;
   /** `https://host[:port]`. */
   readonly stsEndpoint: string;
-  /** Names the session in the provider's audit log. */
+  /** Session name shown in the provider's audit log. */
   readonly sessionName: string;
   /** Called for each refresh, because the kubelet rotates the token. @throws BackupError */
   readToken(): string;
@@ -27,16 +27,16 @@ export interface S3Connection {
   readonly endpoint: string;
   readonly region: string;
   readonly credentials: AccessKeys | WebIdentity;
-  /** Puts the bucket into the host name instead of the path. */
+  /** Whether the bucket goes in the host name instead of the path. */
   readonly virtualHosted?: boolean | undefined;
-  /** PEM, for S3 and STS; the public CAs when absent. */
+  /** CA certificates for S3 and STS, in PEM. Defaults to the public CAs. */
   readonly ca?: string | undefined;
-  /** Longest wait before the first retry; it doubles with each one. Default 250. */
+  /** Maximum delay before the first retry. It doubles with each retry. Default 250. */
   readonly retryDelayMs?: number;
 }
 
 const CONNECT_TIMEOUT_MS = 10_000;
-/** Without a byte in either direction. A server may take minutes to join the parts of an upload. */
+/** Maximum time without traffic in either direction. A server may take minutes to join the parts of an upload. */
 const S3_IDLE_TIMEOUT_MS = 300_000;
 const STS_IDLE_TIMEOUT_MS = 20_000;
 
@@ -65,7 +65,7 @@ export async function createS3Client(connection: S3Connection): Promise<S3> {
   return client;
 }
 
-/** The SDK looks up every setting that is left out here in the environment and in ~/.aws. */
+/** Sets every option explicitly, because the SDK looks up omitted settings in the environment and in ~/.aws. */
 function clientSettings({ region, ca, retryDelayMs }: S3Connection, endpoint: string, socketTimeout: number) {
   return {
     endpoint,

@@ -1,10 +1,10 @@
-/** Errors of the AWS SDK as BackupErrors. */
+/** Converts AWS SDK errors to BackupErrors. */
 import { AccessDeniedError, BackupError } from './failure.ts';
 
 /** An error response of S3 or STS. */
 export interface Refusal {
   readonly status: number;
-  /** `HTTP <status>` if the response has no error document, as that to a HEAD request. */
+  /** S3 error code, or `HTTP <status>` if the response has no error document, as for a HEAD request. */
   readonly code: string;
   readonly message?: string | undefined;
 }
@@ -14,7 +14,7 @@ interface SdkError extends NodeJS.ErrnoException {
   readonly $metadata?: { readonly httpStatusCode?: number };
 }
 
-/** Undefined if no complete response arrived. */
+/** Parses an error response. Returns undefined if no complete response arrived. */
 export function refusalOf(error: unknown): Refusal | undefined {
   const { Code, message, code, name, $metadata } = error as SdkError;
   const status = $metadata?.httpStatusCode;
@@ -43,7 +43,7 @@ const HINTS: Readonly<Record<string, string>> = {
   AuthorizationHeaderMalformed: 'check that the region matches the bucket',
 };
 
-/** Never an AccessDeniedError: callers continue without a single permission, but cannot without credentials. */
+/** Never returns an AccessDeniedError: callers can continue without one permission, but not without credentials. */
 export function stsError(error: unknown, where: string, token: string): BackupError {
   if (error instanceof BackupError) return error;
   const refusal = refusalOf(error);

@@ -1,13 +1,13 @@
-/** When a failed request to S3 or STS is repeated. */
+/** Retry policy for requests to S3 and STS. */
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 
 export const MAX_ATTEMPTS = 6;
-/** Longest wait before the first retry. */
+/** Maximum delay before the first retry. */
 export const RETRY_DELAY_MS = 250;
-/** A server that asks to slow down gets this many times longer. */
+/** Multiplies the delay when the server is throttling. */
 const BUSY_FACTOR = 4;
 
-/** Exponential backoff with jitter. @param retries how many were made before this one @returns milliseconds */
+/** Exponential backoff with jitter. @param retries number of earlier retries @returns milliseconds */
 export function backoff(firstDelayMs: number, retries: number): number {
   return firstDelayMs * 2 ** retries * (0.5 + Math.random() / 2);
 }
@@ -15,8 +15,8 @@ export function backoff(firstDelayMs: number, retries: number): number {
 type RetryStrategy = Extract<S3ClientConfig['retryStrategy'], { recordSuccess: unknown }>;
 
 /**
- * Repeats what the SDK classifies as transient or throttled. The SDK's own strategies share a quota of retries among all requests, which
- * a survey of many backups exhausts although every request would succeed.
+ * Retries errors that the SDK classifies as transient or throttling. The SDK's own strategies share one retry quota
+ * among all requests, which listing many backups can exhaust although every request would succeed.
  */
 export function retryStrategy(firstDelayMs: number): RetryStrategy {
   const token = (retries: number, delayMs: number) => ({ getRetryCount: () => retries, getRetryDelay: () => delayMs });

@@ -14,14 +14,14 @@ import { backoff, MAX_ATTEMPTS, RETRY_DELAY_MS } from './s3-retry.ts';
 
 export interface S3Options extends S3Connection {
   readonly bucket: string;
-  /** Folder in the bucket, without slashes at its ends. */
+  /** Key prefix in the bucket, without leading or trailing slashes. */
   readonly folder: string;
-  /** Files larger than this are sent in parts, one in memory at a time. Bytes, default 64 MiB. */
+  /** Larger files are uploaded in parts of this size, one in memory at a time. Default 64 MiB. */
   readonly partBytes?: number;
 }
 
 const PART_BYTES = 64 * 1024 * 1024;
-/** The limit of S3. */
+/** S3's limit per multipart upload. */
 const MAX_PARTS = 10_000;
 const STALL_TIMEOUT_MS = 60_000;
 
@@ -89,7 +89,7 @@ export class S3Destination implements Destination {
     return this.#download(path, response);
   }
 
-  /** The SDK does not retry once a body is streaming. This continues a broken download at the first missing byte. */
+  /** Resumes a broken download at the first missing byte. The SDK does not retry once a body is streaming. */
   async *#download(path: string, first: GetObjectCommandOutput): AsyncGenerator<Uint8Array> {
     let [response, received, retries] = [first, 0, 0];
     for (;;) {
@@ -161,13 +161,13 @@ function checksummed(body: Buffer): { Body: Buffer; ContentMD5: string } {
   return { Body: body, ContentMD5: createHash('md5').update(body).digest('base64') };
 }
 
-/** For `catch`: undefined if the object does not exist. */
+/** `catch` handler that returns undefined if the object does not exist. */
 function ignoreMissing(error: unknown): undefined {
   const refusal = refusalOf(error);
   if (refusal?.status !== 404 || refusal.code === 'NoSuchBucket') throw error;
 }
 
-/** Each part is valid until the next is read: they share one buffer. */
+/** Reads a file in parts. The parts share one buffer, so each is valid only until the next is read. */
 async function* partsOf(file: string, size: number, partBytes: number): AsyncGenerator<Buffer> {
   const buffer = Buffer.alloc(partBytes);
   const handle = await open(file);

@@ -6,7 +6,7 @@ const MAX_SIZE = 8 * 1024 ** 3 - 1;
 
 export type TarFile = Omit<TarEntry, 'type'>;
 
-/** @throws Error for a file that is too large, or a body that is not as long as its `size` */
+/** @throws Error for a file that is too large, or a body whose length differs from its `size` */
 export function writeTar(files: AsyncIterable<TarFile>, now: Date): AsyncGenerator<Uint8Array> {
   return writeEntries(limited(files), now);
 }
@@ -18,7 +18,7 @@ async function* limited(files: AsyncIterable<TarFile>): AsyncGenerator<TarFile> 
   }
 }
 
-/** @throws Error when the archive is damaged, cut off, or holds anything but regular files below its root */
+/** @throws Error when the archive is damaged or truncated, or contains anything but regular files below its root */
 export async function* readTar(source: AsyncIterable<Uint8Array>): AsyncGenerator<TarFile> {
   for await (const { path, type, size, body } of readEntries(source)) {
     if (type !== 'file') throw new Error(`the archive contains ${path}, which is not a regular file`);

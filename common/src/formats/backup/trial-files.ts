@@ -1,9 +1,15 @@
-/** Files of the containers that try a restore with a program of others: its exit code and its words. */
+/**
+ * Files through which restore test containers exchange data with third-party programs, such as geth's exit code and
+ * output.
+ */
 export const trialFiles = {
   exit: 'exit',
   log: 'log',
-  /** The block that geth was asked to export. */
+  /** The block that geth exported. */
   block: 'block.rlp',
-  /** What Java is to run on an embedded database, password included: a file, since arguments are seen by others. */
+  /**
+   * Java's arguments for an embedded database. They include the password, so they go in a file: command lines are
+   * visible to other processes.
+   */
   arguments: 'arguments',
 } as const;

@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import type { Destination } from './destination.ts';
 import { BackupError } from './failure.ts';
 
-/** A folder of a mounted volume. */
+/** A backup destination in a directory of a mounted volume. */
 export class VolumeDestination implements Destination {
   readonly where: string;
   readonly #folder: string;
 
-  /** @param where how messages call it, e.g. claim backups */
+  /** @param where description for messages, such as "claim backups" */
   constructor(folder: string, where: string) {
     this.#folder = folder;
     this.where = where;
@@ -18,7 +18,7 @@ export class VolumeDestination implements Destination {
   async putFile(path: string, file: string): Promise<void> {
     await this.#try(async () => {
       const target = await this.#place(path);
-      // under another name until all of it is on the disk: a crash leaves no half of a file
+      // Write under a temporary name and rename, so that a crash leaves no partial file.
       await copyFile(file, `${target}.part`);
       await flush(`${target}.part`);
       await rename(`${target}.part`, target);
@@ -62,7 +62,7 @@ export class VolumeDestination implements Destination {
     await this.#try(async () => {
       for (const file of files.flatMap((each) => [each, `${each}.part`]))
         await rm(join(this.#folder, name, file), { force: true });
-      // what somebody else put there stays, and the folder with it
+      // Keep the directory if it contains foreign files.
       await rmdir(join(this.#folder, name)).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') throw error;
       });

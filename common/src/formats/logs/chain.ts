@@ -1,6 +1,6 @@
 /**
- * Lines of a log in a chain of hashes: each says who wrote it, its number, and the hash of the line before, so that a copy
- * of the log, wherever it ends up, tells by itself what was changed, left out or moved. Checkpoints sign the end.
+ * Hash-chained log lines. Each line carries its writer, sequence number and the previous line's hash, so any copy of
+ * the log reveals changed, missing or moved lines. Checkpoints sign the head of the chain.
  */
 import { hash } from 'node:crypto';
 import { keccak256, toUtf8Bytes } from 'ethers';
@@ -10,17 +10,17 @@ import type { LineOutput } from './output.ts';
 /** `previous` of a writer's first line. */
 export const GENESIS = '0'.repeat(64);
 
-/** Where a writer's chain ends. */
+/** The head of a writer's chain. */
 export interface LogHead {
-  /** `<consortium>/<organization>/<node>/<start>`: a process that starts anew begins a chain of its own. */
+  /** `<consortium>/<organization>/<node>/<start>`. A restarted process begins a new chain. */
   writer: string;
-  /** Lines so far. */
+  /** Number of lines written so far. */
   sequence: number;
   /** sha256 of the last line as it is written, without its line feed; 64 hex digits. */
   hash: string;
 }
 
-/** What is signed of a log. */
+/** The signed statement of a chain's head. */
 export interface LogCheckpoint extends LogHead {
   format: 1;
   /** RFC 3339. */
@@ -31,7 +31,10 @@ export interface LogCheckpoint extends LogHead {
 
 const DOMAIN = 'quorum-operator log checkpoint v1\n';
 
-/** keccak-256 of the domain and the canonical JSON: no transaction and no message begins like that. @returns 0x and hex */
+/**
+ * Computes keccak-256 of the domain and the canonical JSON. No transaction or signed message begins with that domain.
+ * @returns 0x and hex
+ */
 export function logCheckpointDigest(checkpoint: LogCheckpoint): string {
   return keccak256(toUtf8Bytes(DOMAIN + canonicalJson(checkpoint)));
 }
@@ -45,7 +48,7 @@ interface TextStream {
   write(text: string, done?: (error?: Error | null) => void): unknown;
 }
 
-/** Puts lines into the chain and writes them, for pino (`write`) and for the ledger (`output`), into one stream. */
+/** Chains lines from pino (`write`) and from the ledger (`output`) and writes them to one stream. */
 export class ChainedLog {
   readonly #stream: TextStream;
   readonly #writer: string;
@@ -54,24 +57,24 @@ export class ChainedLog {
   #previous = GENESIS;
   #leaks = 0;
 
-  /** @param secret which no line may hold; those that do are counted */
+  /** @param secret a value that must not appear in the log; lines that contain it are counted in `leaks` */
   constructor(stream: TextStream, writer: string, secret?: string) {
     this.#stream = stream;
     this.#writer = writer;
     this.#secret = secret;
   }
 
-  /** Lines that were written with the secret in them. */
+  /** Number of lines that contained the secret. */
   get leaks(): number {
     return this.#leaks;
   }
 
-  /** One line of pino, with its line feed. */
+  /** Writes one line from pino, which ends in a line feed. */
   write(line: string): void {
     this.#stream.write(`${this.#chain(line.endsWith('\n') ? line.slice(0, -1) : line)}\n`);
   }
 
-  /** For the ledger; see LineOutput. */
+  /** Output for the ledger's lines. */
   readonly output: LineOutput = {
     write: (lines) =>
       lines.length === 0

@@ -1,8 +1,11 @@
-/** Where lines go: standard output, in order, and no faster than it takes them. */
+/** An ordered line writer with backpressure, normally for standard output. */
 export interface LineOutput {
-  /** @param lines without newline. @returns when they were taken, so that a slow reader slows the observer and not its memory */
+  /**
+   * @param lines without newlines @returns a promise that resolves once they are written, so that a slow reader slows
+   * the ledger observer instead of filling its memory
+   */
   write(lines: readonly string[]): Promise<void>;
 }
 
-/** For a door whose lines nobody reads. */
+/** Discards all lines. */
 export const noOutput: LineOutput = { write: async () => undefined };

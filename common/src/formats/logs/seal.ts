@@ -1,6 +1,6 @@
 /**
- * Seals the files that a collector wrote, of whatever program, and copies them to the place of backups: a manifest whose
- * entries are chained and signed, one an exported piece. `log-export` runs it from a CronJob.
+ * Seals a log collector's files and copies them to the backup directory. Each exported segment gets a chained, signed
+ * entry in a manifest. The `log-export` CronJob runs this.
  */
 import { createHash, hash } from 'node:crypto';
 import {
@@ -25,24 +25,24 @@ import { GENESIS } from './chain.ts';
 
 export const MANIFEST = 'manifest.ndjson';
 const DOMAIN = 'quorum-operator log export v1\n';
-/** A piece of a file that is held at once. */
+/** Maximum size of a segment, which is held in memory. */
 const PIECE = 16 * 1024 * 1024;
 
-/** One piece of a file, whole lines, as it lies in the place of backups. */
+/** A run of whole lines from one collector file, as stored in the backup directory. */
 export interface Segment {
   format: 1;
-  /** From 1. */
+  /** Starts at 1. */
   number: number;
-  /** Hash of the entry before. */
+  /** Hash of the previous manifest entry. */
   previous: string;
   time: string;
-  /** File of the collector, and where in it the piece begins. */
+  /** The collector's file. `offset` is where the segment begins in it. */
   source: string;
   offset: number;
   bytes: number;
   lines: number;
   sha256: string;
-  /** Name in the place of backups. */
+  /** Path in the backup directory. */
   file: string;
   publicKey: string;
 }
@@ -78,9 +78,9 @@ export function readManifest(backup: string): SealedSegment[] {
 }
 
 /**
- * Seals what is new. A piece is written and flushed before its entry, so that an interrupted run is repeated and loses nothing.
- * Pieces older than is kept are removed; their entries stay, so that the chain does not break.
- * @returns the number of new pieces
+ * Seals new lines. A segment is flushed before its manifest entry, so an interrupted run is repeated without loss.
+ * Segments past the retention period are removed, but their entries stay to keep the chain intact.
+ * @returns the number of new segments
  */
 export function sealLogs({ logs, backup, key, retentionDays, now = new Date() }: SealOptions): number {
   mkdirSync(backup, { recursive: true });
@@ -128,7 +128,7 @@ export function sealLogs({ logs, backup, key, retentionDays, now = new Date() }:
   return fresh;
 }
 
-/** Cuts off half an entry, which a run leaves that is killed or finds the volume full: its piece is sealed again. */
+/** Truncates a partial manifest entry left by a killed run or a full volume. Its segment is then sealed again. */
 function dropTorn(manifest: string): void {
   if (!existsSync(manifest)) return;
   const bytes = readFileSync(manifest);
@@ -136,7 +136,10 @@ function dropTorn(manifest: string): void {
   if (whole < bytes.length) truncateSync(manifest, whole);
 }
 
-/** How far each file is sealed already. One that was rotated goes on under its new name, and the old name begins anew. */
+/**
+ * Returns the offset up to which each file is sealed. A rotated file continues under its new name, and the old name
+ * restarts at 0.
+ */
 function endsOf(logs: string, sources: readonly string[], manifest: readonly SealedSegment[]): Map<string, number> {
   const last = new Map(manifest.map(({ segment }) => [segment.source, segment]));
   const ends = new Map<string, number>();
@@ -152,7 +155,7 @@ function endsOf(logs: string, sources: readonly string[], manifest: readonly Sea
   return ends;
 }
 
-/** Whether a file has the piece where it was sealed. */
+/** Whether a file still contains the segment at its sealed offset. */
 function holds(file: string, { offset, bytes, sha256 }: Segment): boolean {
   return (
     createHash('sha256')
@@ -168,13 +171,13 @@ function filesOf(folder: string): string[] {
     .sort();
 }
 
-/** The next piece up to its last line feed; empty when no line is whole yet. */
+/** Reads the next segment, up to its last line feed. Empty if there is no complete line yet. */
 function wholeLines(file: string, offset: number): Buffer {
   const bytes = readAt(file, offset, PIECE);
   return bytes.subarray(0, bytes.lastIndexOf(10) + 1);
 }
 
-/** As many of these bytes as there are. */
+/** Reads up to `bytes` bytes. */
 function readAt(file: string, offset: number, bytes: number): Buffer {
   const descriptor = openSync(file, 'r');
   try {
@@ -187,7 +190,7 @@ function readAt(file: string, offset: number, bytes: number): Buffer {
 
 function writeFlushed(path: string, bytes: Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
-  // what an interrupted run left here is for reading only
+  // A file left by an interrupted run is read-only, so remove it first.
   rmSync(path, { force: true });
   writeFileSync(path, bytes, { mode: 0o440, flush: true });
   const folder = openSync(dirname(path), 'r');

@@ -1,4 +1,6 @@
-/** Reads files, and folders of backups, for LogVerifier: line by line, so that memory does not grow with the log. */
+/**
+ * Streams log files and export directories into LogVerifier line by line, so that memory does not grow with the log.
+ */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,16 +11,16 @@ import { GENESIS } from './chain.ts';
 import { MANIFEST, readManifest, type SealedSegment, segmentDigest, segmentHash } from './seal.ts';
 import { type LogReport, LogVerifier, type LogVerifyOptions } from './verify.ts';
 
-/** Pieces of a folder of backups. */
+/** Segment counts of an export directory. */
 export interface SealReport {
   segments: number;
-  /** Oldest ones that were removed because they are not kept so long. */
+  /** Number of oldest segments that retention has removed. */
   removed: number;
 }
 
 /**
- * @param paths files of lines, in the order in which they were written, or folders that the exporter made
- * @throws Error when a path cannot be read, or a public key is none
+ * @param paths log files in chronological order, or export directories
+ * @throws Error when a path cannot be read, or a public key is invalid
  */
 export async function verifyLogs(paths: readonly string[], options: LogVerifyOptions): Promise<LogReport & SealReport> {
   const verifier = new LogVerifier(options);
@@ -37,7 +39,8 @@ export async function verifyLogs(paths: readonly string[], options: LogVerifyOpt
       else await readLines(join(path, sealed.segment.file), sealed.segment.file, verifier, sealed);
     }
   }
-  // a sealed piece is signed as a whole; other files are proven by checkpoints alone, and without one anybody could have made them
+  // A sealed segment is signed as a whole. Other files are authenticated only by checkpoints, so without one they could
+  // be forged.
   const isSealed = files === 0 && segments > removed;
   if (!isSealed && !verifier.end().writers.some(({ covered }) => covered > 0)) {
     const what =
@@ -47,7 +50,10 @@ export async function verifyLogs(paths: readonly string[], options: LogVerifyOpt
   return { ...verifier.end(), segments, removed };
 }
 
-/** Entries one after the other: each continues the one before, and is signed. Those of removed pieces at the beginning are no fault. */
+/**
+ * Checks that each manifest entry is signed and links to the previous one. Segments missing at the beginning were
+ * removed by retention and are not faults.
+ */
 function* checkManifest(
   folder: string,
   publicKeys: readonly string[],

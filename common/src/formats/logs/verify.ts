@@ -1,14 +1,13 @@
 /**
- * Verifies exported logs by themselves, line by line: chains of the sidecars (chain.ts), and files that the exporter sealed
- * (seal.ts). It finds lines that were changed, left out or moved; a line that is there twice, byte by byte, is told and is
- * no fault, since collectors deliver at least once.
+ * Verifies the sidecars' hash chains (chain.ts) in exported logs, offline and line by line. It detects changed, missing
+ * and moved lines. An identical duplicate is counted but is not a fault, because collectors deliver at least once.
  */
 import { SigningKey } from 'ethers';
 import { GENESIS, type LogCheckpoint, lineHash, logCheckpointDigest } from './chain.ts';
 
 export interface LogFault {
   file: string;
-  /** From 1. */
+  /** 1-based. */
   line: number;
   writer?: string;
   sequence?: number;
@@ -18,9 +17,9 @@ export interface LogFault {
 export interface LogReport {
   ok: boolean;
   lines: number;
-  /** Of programs that do not chain their lines: geth, Tessera, Postgres. Sealed files prove them. */
+  /** Lines from programs without a hash chain: geth, Tessera and Postgres. Only sealed files authenticate them. */
   unchained: number;
-  /** Lines that came more than once, the same. */
+  /** Number of identical duplicate lines. */
   repeated: number;
   checkpoints: number;
   writers: { writer: string; lines: number; covered: number }[];
@@ -29,9 +28,9 @@ export interface LogReport {
 }
 
 export interface LogVerifyOptions {
-  /** Of keys that sign checkpoints: 0x04 and 128 hex digits each. */
+  /** Checkpoint signing keys, each 0x04 and 128 hex digits. */
   publicKeys: readonly string[];
-  /** The export begins in the middle: the first line of each writer is taken as it is. */
+  /** `middle` accepts each writer's first line without checking its predecessor. */
   from?: 'middle' | undefined;
 }
 
@@ -41,7 +40,7 @@ interface Chain {
   hash: string;
   lines: number;
   covered: number;
-  /** Hashes of the last lines, so that a repeated one is known; a collector repeats what it sent lately. */
+  /** Hashes of recent lines, for recognizing the duplicates that a collector resends. */
   recent: Map<number, string>;
 }
 
@@ -58,7 +57,7 @@ export class LogVerifier {
   #repeated = 0;
   #checkpoints = 0;
 
-  /** @throws Error when a public key is none */
+  /** @throws Error when a public key is invalid */
   constructor(options: LogVerifyOptions) {
     for (const key of options.publicKeys) {
       if (!/^0x04[0-9a-fA-F]{128}$/.test(key))
@@ -67,7 +66,10 @@ export class LogVerifier {
     this.#options = { ...options, publicKeys: options.publicKeys.map((key) => key.toLowerCase()) };
   }
 
-  /** @param text a line as the program wrote it, a collector's object that has it in `message` or `log`, or many of them as OTLP in JSON */
+  /**
+   * @param text a raw line, a collector record with the line in `message` or `log`, or an OTLP JSON request with many
+   * lines
+   */
   line(file: string, number: number, text: string): void {
     for (const each of text.startsWith('{"resourceLogs":') ? bodies(text) : [text]) this.#line(file, number, each);
   }
@@ -140,7 +142,7 @@ export class LogVerifier {
     }
   }
 
-  /** Something that is wrong beside the lines, such as a sealed file. */
+  /** Records a fault that is not in a log line, such as a modified sealed file. */
   fault(fault: LogFault): void {
     this.#fault(fault);
   }
@@ -176,8 +178,8 @@ interface OtlpLogs {
 }
 
 /**
- * The lines of a request in the OpenTelemetry protocol, of which the collector's file exporter writes one a line. One that was being
- * written when the collector was killed has the next behind it on the same line, which has all of it again.
+ * Extracts the log lines from an OTLP request. The collector's file exporter writes one request per line. If the
+ * collector was killed mid-write, the next request follows on the same line and repeats all of its content.
  */
 function bodies(text: string): string[] {
   const requests = text.split(/(?=\{"resourceLogs":)/).map((request) => (parse(request) ?? {}) as OtlpLogs);
