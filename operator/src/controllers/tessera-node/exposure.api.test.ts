@@ -58,10 +58,10 @@ async function configOf(namespace: string): Promise<{ own: string; peers: string
 
 /** Checks that alpha's URL is in its own configuration, its certificate and bravo's peer list. */
 async function isUsed(expected: string): Promise<void> {
-  await eventually(async () => (await configOf(alpha))?.own === expected, `it is started with ${expected}`);
+  await eventually(async () => (await configOf(alpha))?.own === expected, `its own URL is ${expected}`);
   await eventually(
     async () => (await configOf(bravo))?.peers.includes(expected),
-    `the other one is started with ${expected}`,
+    `the other Tessera has the peer ${expected}`,
   );
   const { dnsNames, ipAddresses } = inspect(secretText(await get(SECRETS, `${name}-tls`), 'tls.crt')!);
   expect([...dnsNames, ...ipAddresses]).toContain(new URL(expected).hostname);
@@ -106,10 +106,10 @@ describe('a Tessera exposed outside the cluster', () => {
     const condition = await eventually(async () => {
       const found = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
-    }, 'the manager waits');
+    }, 'the TesseraNode reports ExposurePending');
     expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
     await client.create(TESSERANODES, manager('bravo'));
-    await eventually(() => get(STATEFULSETS, name, bravo), 'the other one starts');
+    await eventually(() => get(STATEFULSETS, name, bravo), 'the other Tessera starts');
     expect(await get(STATEFULSETS, name)).toBeUndefined();
     expect((await get(SERVICES, service))!.spec).toMatchObject({
       type: 'LoadBalancer',
@@ -155,7 +155,7 @@ describe('a Tessera exposed outside the cluster', () => {
     await eventually(async () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');
-    }, 'the policy lets nobody in from outside');
+    }, 'the NetworkPolicy admits no remote range');
     expect((await templateOf(bravo)).hostAliases).toBeUndefined();
   });
 });

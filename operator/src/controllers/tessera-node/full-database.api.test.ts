@@ -30,7 +30,7 @@ const operatorNamespace = `tf-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 let database: DatabaseState = { state: 'readOnly', message: 'it answered 500: No space left on device' };
-/** How far the operator's clock is ahead. */
+/** Offset added to the operator's clock. */
 let aheadSeconds = 0;
 
 const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
@@ -110,7 +110,7 @@ afterAll(async () => {
   await client?.close();
 });
 
-it('a TesseraNode with a full database is not Ready, and a Warning event says so', async () => {
+it('a TesseraNode with a full database is not Ready and emits a Warning event', async () => {
   expect((await becomes('DatabaseNotWritable')).status).toBe('False');
   await eventually(async () => {
     const { items } = await client.list(EVENTS, { namespace });
@@ -118,13 +118,13 @@ it('a TesseraNode with a full database is not Ready, and a Warning event says so
   }, 'the event exists');
 });
 
-it('a GoQuorum node starts against it', async () => {
+it("a GoQuorum node starts although its Tessera's database is full", async () => {
   const spec = { role: 'Member', tesseraRef: { name: 'box' } };
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec));
   await eventually(() => get(STATEFULSETS, 'member'), 'the StatefulSet of the node exists');
 });
 
-it('its rollout is not held back', async () => {
+it('a full database does not block a Tessera rollout', async () => {
   await setRevision('two');
   await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
   await becomes('PodStarting');
@@ -132,7 +132,7 @@ it('its rollout is not held back', async () => {
   await becomes('DatabaseNotWritable');
 });
 
-it('it becomes Ready again by itself', async () => {
+it('a TesseraNode becomes Ready when its database accepts writes again', async () => {
   database = { state: 'reachable' };
   aheadSeconds += 30;
   await becomes('Serving');

@@ -12,7 +12,7 @@ import type { DatabaseReading, PostgresReading } from './observation.ts';
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 type Database = TesseraNode['spec']['database'];
 
-/** What is known of the database, and of the credentials that Tessera shows to it. */
+/** Reads the database's connection settings and Tessera's credentials for it. */
 export async function readDatabase(deps: GatherDeps, tessera: TesseraNode): Promise<DatabaseReading> {
   const { name, namespace } = tessera.metadata as { name: string; namespace: string };
   const { postgres, clusterRef } = tessera.spec.database;
@@ -50,7 +50,10 @@ async function readPostgres(
   };
 }
 
-/** CloudNativePG makes a Service for writing, a Secret with its authority, and one with the owner's password. */
+/**
+ * CloudNativePG creates Service `<cluster>-rw`, Secret `<cluster>-ca`, and Secret `<cluster>-app` with the owner's
+ * password.
+ */
 async function readCluster(
   deps: GatherDeps,
   namespace: string,

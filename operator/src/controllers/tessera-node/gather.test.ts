@@ -6,7 +6,7 @@ import { demoConsortium, NOW } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { gather } from './gather.ts';
 
-it('a manager in a wrong namespace, or of an organization that left, is not waited for and keeps no name', async () => {
+it('ignores TesseraNodes in the wrong namespace or of a departed organization as peers and name conflicts', async () => {
   const at = (namespace: string, organization: string): TesseraNode => {
     const { metadata, ...rest } = tesseraNode({ organization });
     return { ...rest, metadata: { ...metadata, namespace, uid: namespace, creationTimestamp: '2026-01-01T12:00:00Z' } };

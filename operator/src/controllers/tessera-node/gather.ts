@@ -30,7 +30,7 @@ import { homeOf } from './place.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
-/** Index of TesseraNodes by the name of their Consortium; the controller adds it. */
+/** Index of TesseraNodes by Consortium name, registered by the controller. */
 export const BY_CONSORTIUM = 'consortium';
 
 export function managersOf(tesseras: Pick<StoreReader, 'byIndex'>, consortium: string): TesseraNode[] {
@@ -38,15 +38,16 @@ export function managersOf(tesseras: Pick<StoreReader, 'byIndex'>, consortium: s
 }
 
 /**
- * Reads everything about a transaction manager once. Secrets of users are not cached, so those are asked for.
- * @param prepared the operator may read in the namespace; before that keys and credentials are not looked for
+ * Reads all inputs for a TesseraNode. User-supplied Secrets are not cached, so they come from the API server.
+ * @param prepared whether the operator may read the namespace. If not, keys and credentials are skipped.
  */
 export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: boolean): Promise<TesseraObservation> {
   const namespace = tessera.metadata.namespace!;
   const cached = (type: ResourceType, name: string) => deps.informers.of<KubeObject>(type).get({ name, namespace });
   const consortiumName = tessera.spec.consortiumRef.name;
   const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: consortiumName }) as Consortium | undefined;
-  // Whoever names the consortium and is no member of it, or is in another namespace, is never in its directory: nobody waits for that one.
+  // Skip non-members and TesseraNodes in the wrong namespace. The directory never lists them, so waiting would never
+  // end.
   const managers = managersOf(deps.informers.of<KubeObject>(TESSERANODES), consortiumName).filter(
     (manager) => membershipFinding(manager, consortium, 'Either') === undefined,
   );
@@ -81,14 +82,14 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
       operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
       members: cached(CONFIGMAPS, objectNames.membersCa)?.data?.['ca.crt'],
       memberOwners: cached(CONFIGMAPS, objectNames.membersCa)?.metadata.annotations?.[MEMBER_CAS_ANNOTATION],
-      // In an order that the change of who issues leaves as it is: another one would be a restart.
+      // Use a stable order, so that switching the issuing CA does not cause another restart.
       nodes: nodesAuthority?.kind === 'usable' ? stableTrustBundle(nodesAuthority.rotation.state) : undefined,
     },
     nodesAuthority,
     keys,
     signers: readSigners(deps, tessera, home),
     database,
-    // The directory lists nobody who has no URL yet.
+    // The directory lists only Tesseras that have a URL.
     managers: managers
       .filter((manager) => knownUrl(manager, clusterDomain))
       .map((manager) => keyString(keyOf(manager)))
@@ -134,7 +135,10 @@ function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): 
   };
 }
 
-/** Gateways count too: they run the same sidecar image. */
+/**
+ * Counts the Kubernetes nodes on which a serving pod runs the image. Gateways count too, because they use the same
+ * sidecar image.
+ */
 function nodesRunning(deps: Pick<GatherDeps, 'informers'>, image: string): number {
   const running = deps.informers
     .of<KubeObject>(PODS)

@@ -36,7 +36,7 @@ const driver = { image: `registry.example/postgresql-jdbc:42@${DIGEST}` };
 const sealed = { name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
 const SECOND_KEY = 'ku7HVU0wA+SX9bKdJcXpLhcNpRGdJxsXUEu2OX5hW10=';
 const THIRD_KEY = 'AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=';
-// Always the same, since golden files hold it.
+// Fixed, because it appears in the golden files.
 const KEY = [
   '-----BEGIN PRIVATE KEY-----',
   'MC4CAQAwBQYDK2VwBCIEIAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8g',
@@ -217,26 +217,26 @@ it.each([/^key-(?!files)/, /^key-files$/, /^database-password$/])('some fixture 
 });
 
 describe.each(Object.entries(fixtures))('%s', (name, observation) => {
-  it('has nothing in its way', () => expect(decide(observation)).toEqual([]));
+  it('has no findings', () => expect(decide(observation)).toEqual([]));
 
-  it('gets these manifests', async () => {
+  it('has manifests that match the golden file', async () => {
     const [base, text] = [goldenText(manifests(fixtures.embedded!)), goldenText(manifests(observation))];
     const file = `../../../test/golden/tessera-node/${name}`;
     if (name === 'embedded') await expect(text).toMatchFileSnapshot(`${file}.yaml`);
     else await expect(goldenDiff(base, text)).toMatchFileSnapshot(`${file}.diff`);
   });
 
-  it('gets a configuration of documented fields alone', () => {
+  it('has a Tessera configuration with only documented fields', () => {
     expect(documentedFields.parse(configOf(observation))).toEqual(configOf(observation));
   });
 
-  it('gets configurations that companion and init container accept as they are', () => {
+  it('has valid configurations for the Tessera sidecar and the keys container', () => {
     const [frame, plan] = [frameOf(observation), planOf(observation)];
     expect(companionConfigSchema.parse(companionConfig(frame, plan))).toEqual(companionConfig(frame, plan));
     expect(tesseraKeysConfigSchema.parse(keysConfig(frame, plan))).toMatchObject(keysConfig(frame, plan));
   });
 
-  it('mounts Secrets of keys in the container alone that puts them into memory, and nothing of it on a volume that lasts', () => {
+  it('mounts key Secrets only in the keys container, and keeps decrypted keys in memory', () => {
     const { initContainers, containers, volumes } = podOf(observation);
     const all = [...initContainers, ...containers] as { name: string; volumeMounts: { name: string }[] }[];
     for (const { name: container, volumeMounts } of all.filter(({ name: one }) => one !== 'keys')) {
@@ -251,30 +251,30 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
     expect(memory.emptyDir.medium).toBe('Memory');
   });
 
-  it('has no credential in its pod template and none in its configuration', () => {
+  it('has no credential in its pod template or configuration', () => {
     const { jdbc } = configOf(observation);
     expect(jdbc.password).toBe('');
     expect(jdbc.url).not.toMatch(/password|user=/i);
     const [tessera] = podOf(observation).containers;
     for (const { name: variable, value } of tessera.env) {
       if (/^TESSERA_(SERVER|CLIENT)_TRUSTSTORE_PWD$/.test(variable)) {
-        // The same for everybody: it opens certificates.
+        // Not a secret: this constant only protects a truststore of certificates.
         expect(value).toBe(MEMBERS_PASSWORD);
         continue;
       }
-      // The last one is the name of a file in memory.
+      // TESSERA_CONFIG_SECRET holds the path of an in-memory file.
       expect(['JAVA_OPTS', 'AWS_REGION', 'TESSERA_CONFIG_SECRET'], variable).toContain(variable);
       expect(value).toBeTruthy();
     }
   });
 });
 
-describe('what would only be warned of', () => {
+describe('the Tessera configuration schema', () => {
   it.each<[string, (config: ReturnType<typeof configOf>) => object]>([
     ['a misspelt field', (config) => ({ ...config, disablePeerDiscover: true })],
-    ['a field of another place', (config) => ({ ...config, keys: { ...config.keys, clientAuth: true } })],
+    ['a field in the wrong section', (config) => ({ ...config, keys: { ...config.keys, clientAuth: true } })],
     [
-      'a misspelt protection',
+      'a misspelt TLS setting',
       (config) => ({
         ...config,
         serverConfigs: config.serverConfigs.map((server) => ({
@@ -283,21 +283,21 @@ describe('what would only be warned of', () => {
         })),
       }),
     ],
-    ['a deprecated vault', (config) => ({ ...config, keys: { ...config.keys, hashicorpKeyVaultConfig: {} } })],
-    ['a feature that there is not', (config) => ({ ...config, features: { enableRemoteKeyValidations: true } })],
-  ])('%s is no documented field', (_, change) => {
+    ['a deprecated vault field', (config) => ({ ...config, keys: { ...config.keys, hashicorpKeyVaultConfig: {} } })],
+    ['an unknown feature', (config) => ({ ...config, features: { enableRemoteKeyValidations: true } })],
+  ])('rejects %s', (_, change) => {
     expect(documentedFields.safeParse(change(configOf(observe()))).success).toBe(false);
   });
 });
 
-it('a member elsewhere with a URL that is none, stored before the schema refused it, keeps nobody from the others', () => {
+it('an invalid remote Tessera URL stored by an older release does not affect the other peers', () => {
   const stored = structuredClone(withEcho);
   stored.spec.organizations.at(-1)!.remote!.tesseraUrls.unshift('https://<host>:9000/');
   expect(accessOf(observe({ consortium: stored }))).toEqual(accessOf(observe({ consortium: withEcho })));
 });
 
-describe('the configuration', () => {
-  it('asks for a client certificate on every port, and has none for the companion', () => {
+describe('the Tessera configuration', () => {
+  it('requires client certificates on P2P and Q2T, and serves the sidecar on a Unix socket', () => {
     const [p2p, q2t, thirdParty] = configOf(observe()).serverConfigs;
     expect([p2p!.app, q2t!.app]).toEqual(['P2P', 'Q2T']);
     for (const { sslConfig } of [p2p!, q2t!]) expect(sslConfig).toMatchObject({ tls: 'STRICT', serverTrustMode: 'CA' });
@@ -306,7 +306,7 @@ describe('the configuration', () => {
     expect(THIRD_PARTY_SOCKET.length).toBeLessThan(108);
   });
 
-  it('trusts all members for P2P, and the authority of the own nodes alone for Q2T', () => {
+  it("trusts the members' CAs for P2P, and only the nodes' CA for Q2T", () => {
     const [p2p, q2t] = configOf(observe()).serverConfigs;
     const members = '/config/members.jks';
     expect(p2p!.sslConfig).toMatchObject({ serverTrustStore: members, clientTrustStore: members });
@@ -314,12 +314,12 @@ describe('the configuration', () => {
     expect(Buffer.from(manifests(observe())[3]!.data['nodes-ca.crt'], 'base64').toString()).toBe('NODES');
   });
 
-  it('lists the other managers and not itself', () => {
+  it('lists the other Tesseras as peers, but not itself', () => {
     const url = 'https://bravo-tessera.demo-bravo.svc.cluster.local:9000/';
     expect(planOf(observe()).peers).toEqual([{ name: 'bravo/bravo-tessera', url }]);
   });
 
-  it('is another one, and so a restart, with another URL of a member, and with a new member', () => {
+  it("gets a new Secret name when a peer's URL changes or a peer is added", () => {
     const { directory } = observe();
     const secretWith = (change: (url: string) => string[]) => {
       const organizations = directory!.organizations.map((organization) => ({
@@ -338,7 +338,7 @@ describe('the configuration', () => {
     expect(new Set(secrets.map(({ data }) => data['config.json'])).size).toBe(3);
   });
 
-  it('lists the newest key first, and every older one after it', () => {
+  it('lists the newest key first, followed by the older keys', () => {
     const { keyData } = configOf(fixture('production-sealed-rotated-two-replicas')).keys;
     expect(keyData).toEqual(
       ['default-g2', 'default'].map((name) => ({
@@ -348,7 +348,7 @@ describe('the configuration', () => {
     );
   });
 
-  it('authenticates at Postgres by certificate, with the key in the form that the driver reads', () => {
+  it('logs in to Postgres by certificate, with the key in PKCS#8 DER for the JDBC driver', () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const key = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString();
     const credentials = { certificate: 'CERT', key };
@@ -362,7 +362,7 @@ describe('the configuration', () => {
     );
   });
 
-  it('with a password is read from memory, where the password is encrypted', () => {
+  it('is read from the memory volume only when it contains a database password', () => {
     const { containers } = podOf(fixture('vaults-and-cloudnativepg'));
     expect(containers[0].args).toEqual(['-configfile', '/run/tessera-keys/config.json']);
     expect(containers[0].env).toContainEqual({
@@ -375,7 +375,7 @@ describe('the configuration', () => {
   });
 });
 
-describe("a key in Azure's vault", () => {
+describe("Tessera's logging configuration", () => {
   const settings = (name: string) => {
     const [config, statefulSet] = manifests(fixture(name)).slice(-2);
     const { containers, volumes } = statefulSet!.spec.template.spec;
@@ -385,38 +385,38 @@ describe("a key in Azure's vault", () => {
     return Buffer.from(config!.data[file], 'base64').toString();
   };
 
-  it("is not logged: its client, which writes the vault's answers at INFO, is heard from WARN on", () => {
+  it('raises the Azure client to WARN with an Azure key, because INFO would log the key', () => {
     expect(settings('vaults-and-cloudnativepg')).toContain('<logger name="com.azure" level="WARN"/>');
   });
 
-  it("leaves Tessera's own settings to those who have none there", () => {
+  it("keeps Tessera's defaults without an Azure key", () => {
     expect(settings('embedded')).toBeUndefined();
   });
 });
 
-describe('outside Development', () => {
+describe('a TesseraNode outside Development', () => {
   const [, policy, budget, , statefulSet] = manifests(fixture('production-sealed-rotated-two-replicas'));
 
-  it('the pod stands on no machine of a node or a database', () => {
+  it('shares no Kubernetes node with GoQuorum, Tessera or Postgres pods', () => {
     const { affinity } = statefulSet!.spec.template.spec;
     const [term] = affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution;
     expect(term.labelSelector.matchExpressions[0].values).toEqual(['node', 'tessera', 'postgres']);
   });
 
-  it('two pods share database and keys, and nothing is on a volume', () => {
+  it('runs two replicas without a volume, of which one may be evicted', () => {
     expect(statefulSet!.spec.replicas).toBe(2);
     expect(statefulSet!.spec.volumeClaimTemplates).toBeUndefined();
     expect(budget!.spec.maxUnavailable).toBe(1);
   });
 
-  it('it reaches managers, its database and the doors that open its keys, and nobody else', () => {
+  it('has egress only to peers, its database and the gateways that unseal its keys', () => {
     const out = policy!.spec.egress.map(({ ports }: { ports: { port: number }[] }) => ports[0]!.port);
     expect(out).toEqual([9000, 5432, 9443]);
     const anywhere = JSON.stringify(policy!.spec);
     expect(anywhere).not.toContain('0.0.0.0/0');
   });
 
-  it('it reaches a database and a vault outside the cluster where they are declared to be, and nowhere else', () => {
+  it('reaches an external database and vault only at their declared CIDRs', () => {
     const postgres = { host: 'db.example', name: 't', user: 't', certificate: {}, cidrs: ['192.0.2.0/28'] };
     const vault = { ...vaults[1]!.vault, cidrs: ['198.51.100.7/32', '203.0.113.0/24'] };
     const tessera = tesseraNode({ database: { postgres }, keys: [{ name: 'azure', vault }] });
@@ -426,7 +426,7 @@ describe('outside Development', () => {
     expect(access.vaults).toEqual([{ port: 443, peers: at('198.51.100.7/32', '203.0.113.0/24') }]);
   });
 
-  it('of the namespace of its database it reaches the pods whose labels are declared, and no other', () => {
+  it("reaches only the pods with the declared labels in its database's namespace", () => {
     const postgres = { host: 'db.data.svc', name: 't', user: 't', certificate: {}, podLabels: { app: 'postgres' } };
     const access = accessOf(observe({ tessera: tesseraNode({ database: { postgres } }), database: postgresReading() }));
     expect(access.database?.peers).toEqual([podsIn('data', postgres.podLabels)]);

@@ -37,8 +37,8 @@ const other = reading({ name: 'second', lineage: 'second', source: 'secretRef', 
 const due = (observation: TesseraObservation) =>
   rotationsDue(observation, now).map(({ lineage, generation }) => [lineage, generation]);
 
-describe('a new key is made', () => {
-  it('of every key when the annotation says so, and once a value', () => {
+describe('key rotation', () => {
+  it('rotates every key once per annotation value', () => {
     expect(due(rotating([reading(), other], { asked: 'now' }))).toEqual([
       ['default', 2],
       ['second', 2],
@@ -51,11 +51,11 @@ describe('a new key is made', () => {
     ]);
   });
 
-  it('of one key when the annotation names it', () => {
+  it('rotates only the key that the annotation names', () => {
     expect(due(rotating([reading(), other], { asked: 'second@2026' }))).toEqual([['second', 2]]);
   });
 
-  it('by age, counted from the newest', () => {
+  it('rotates by the age of the newest generation', () => {
     const spec = { keyRotation: { scheduleDays: 364 } };
     expect(due(rotating([reading(), { ...other, createdAt: '2026-02-01T00:00:00Z' }], { spec }))).toEqual([
       ['default', 2],
@@ -66,7 +66,7 @@ describe('a new key is made', () => {
     expect(secondsUntilRotation(rotating([reading(), young], { spec }), now)).toBe(363 * 86_400);
   });
 
-  it('never where one is missing: that is a loss, and told', () => {
+  it('skips an entry that has lost a key', () => {
     const gone = {
       ...reading({ name: 'default-g2', generation: 2 }),
       kind: 'missing',
@@ -76,7 +76,7 @@ describe('a new key is made', () => {
     expect(due(rotating([reading(), gone, other], { asked: 'now' }))).toEqual([['second', 2]]);
   });
 
-  it('never beyond what is opened at a start', () => {
+  it('stops at the maximum number of keys', () => {
     const many = Array.from({ length: MAX_KEYS }, (_, index) =>
       reading({ name: `default-g${index + 1}`, generation: index + 1 }),
     );
@@ -85,7 +85,7 @@ describe('a new key is made', () => {
     expect(rotationProblem(full)).toContain('32 keys');
   });
 
-  it('never where others make it, and that is said', () => {
+  it('explains that it cannot rotate a user-supplied or unknown key', () => {
     const own = { name: 'own', secretRef: { name: 'x' } };
     const observation = rotating([reading({ name: 'own', lineage: 'own', source: 'secretRef' })], {
       asked: 'now',
@@ -98,7 +98,7 @@ describe('a new key is made', () => {
   });
 });
 
-describe('of the keys', () => {
+describe('the keys in use', () => {
   const key = (name: string, lineage = name) =>
     reading({ name, lineage, generation: generationOf(name).generation, publicKey: name });
   const podWith = (...keys: string[]) => {
@@ -107,18 +107,18 @@ describe('of the keys', () => {
   };
   const rotated = [key('default'), key('default-g2', 'default'), key('second')];
 
-  /** Which are current, which decrypt, and in which order a pod starts with them. */
+  /** Returns the names of the current keys, the decrypt-only keys, and the keys in startup order. */
   function use(pods: TesseraObservation['pods'], change: Partial<TesseraObservation> = {}) {
     const observation = { ...rotating(rotated), database: postgresReading(), pods, ...change };
     const { current, decrypting } = keysInUse(observation);
     return [current, decrypting, keysAtStart(observation)].map((keys) => keys.map(({ name }) => name).join(' '));
   }
 
-  it('the newest of each entry is in use in the order of spec.keys at the first start, all others decrypt', () => {
+  it('are the newest of each entry at the first start, and older keys only decrypt', () => {
     expect(use([])).toEqual(['default-g2 second', 'default', 'default-g2 second default']);
   });
 
-  it('a new one decrypts only until every pod has it, and then sends', () => {
+  it('include a new key as sender only after every pod has loaded it', () => {
     const [before, between] = [podWith('default', 'second'), podWith('default', 'default-g2', 'second')];
     const held = ['default second', 'default-g2', 'default default-g2 second'];
     expect(use([before, before])).toEqual(held);
@@ -128,38 +128,38 @@ describe('of the keys', () => {
     expect(use([podWith('default-g2', 'second', 'default'), between])).toEqual(sends);
   });
 
-  it('one that is made meanwhile waits in its turn, and what all have is used', () => {
+  it('are the newest that all pods have when a second rotation overlaps', () => {
     const keys = [...rotated.slice(0, 2), key('default-g3', 'default'), key('second')];
     const pods = [podWith('default', 'default-g2', 'second')];
     expect(use(pods, { keys })[0]).toBe('default-g2 second');
   });
 
-  it('that of an entry that is listed first, a vault for example, is held first as well', () => {
+  it('include a new first entry as sender only after every pod has loaded it', () => {
     const tessera = tesseraNode({ keys: [second, sealed] });
     const change = { tessera, keys: [key('second'), key('default')] };
     expect(use([podWith('default')], change)).toEqual(['default', 'second', 'default second']);
     expect(use([podWith('default', 'second')], change)).toEqual(['second default', '', 'second default']);
   });
 
-  it('a second sender is no reason for another restart', () => {
+  it('keep their startup order when a key other than the default sender becomes current', () => {
     const keys = [key('default'), key('second'), key('second-g2', 'second')];
     const [, , first] = use([podWith('default', 'second')], { keys });
     const [current, , then] = use([podWith(...first!.split(' '))], { keys });
     expect([current, then]).toEqual(['default second-g2', first]);
   });
 
-  it('none is waited for where no pod has any that is left', () => {
+  it('switch to the newest at once when no pod has any remaining key', () => {
     expect(use([podWith('gone')])[0]).toBe('default-g2 second');
   });
 
-  it('a pod that does not say has what the status calls current', () => {
+  it('fall back to the status for a pod without a key annotation', () => {
     const tessera = rotating([]).tessera;
     const told = { name: 'default', publicKey: 'default', source: 'hsmSealed', current: true } as const;
     tessera.status = { keys: [told] };
     expect(use([pod()], { tessera })[0]).toBe('default');
   });
 
-  it('an own database has one pod at a time, so the new one sends from its first start on; others hear of it then', () => {
+  it('start with the new sender at once with an embedded database, but publish it only after the restart', () => {
     const database = { kind: 'embedded', hasPassword: true } as const;
     expect(use([podWith('default', 'second')], { database })).toEqual([
       'default second',
@@ -169,7 +169,7 @@ describe('of the keys', () => {
   });
 });
 
-it('names tell which key of an entry they are', () => {
+it("a key's name encodes its entry and generation, and the suffix is reserved", () => {
   expect(generationOf('a-b-g12')).toEqual({ lineage: 'a-b', generation: 12 });
   expect(generationOf('a-g')).toEqual({ lineage: 'a-g', generation: 1 });
   expect(() => tesseraNode({ keys: [{ name: 'a-g2', secretRef: { name: 'x' } }] })).toThrow(/-g and a number/);
@@ -179,7 +179,7 @@ describe('the Secret of a generated key', () => {
   const frame = frameOf(observe());
   const options = { secretName: 's', name: 'default-g2', lineage: 'default', request: 'now' };
 
-  it('sealed holds ciphertext that the private half opens, and no byte of the key', () => {
+  it('holds only ciphertext when sealed, which the sealing key decrypts', () => {
     const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 3072 });
     const key = generateTesseraKey();
     const pem = publicKey.export({ format: 'pem', type: 'spki' }).toString();
@@ -199,7 +199,7 @@ describe('the Secret of a generated key', () => {
     expect(openKey(found, aes)).toEqual(key.privateKey);
   });
 
-  it('in the clear is for Development, and immutable as well', () => {
+  it('is immutable and records its entry and rotation request when unsealed', () => {
     expect(keySecret(frame, options, generateTesseraKey())).toMatchObject({
       immutable: true,
       metadata: {

@@ -5,20 +5,23 @@ import type { TesseraObservation } from './observation.ts';
 import { payloadAccess } from './payloads.ts';
 
 /**
- * Keys that rotation makes. Spec is the user's and is never written: an entry of `spec.keys` stands for the first key and for
- * all that rotation made of it since, each in an immutable Secret of its own. The newest is used as soon as every pod has it, the others decrypt.
+ * Key rotation. The operator never writes the spec, so an entry of `spec.keys` stands for a lineage: the first key and
+ * every later generation, each in its own immutable Secret. The newest key is used once every pod has it, and older
+ * keys only decrypt.
  */
 
 const isOk = (key: KeyReading): key is KeyInUse => key.kind === 'ok';
 
 interface KeysByUse {
-  /** Of each entry one, in the order of spec.keys: others may send to it, and the first is the default sender. */
+  /**
+   * One key per entry, in the order of `spec.keys`. Peers may send to these keys, and the first is the default sender.
+   */
   readonly current: readonly KeyInUse[];
-  /** Those that decrypt only, the newest first. */
+  /** Decrypt-only keys, newest first. */
   readonly decrypting: readonly KeyInUse[];
 }
 
-/** The newest key of each entry is the current one. */
+/** Splits the keys so that the newest of each entry is current. */
 function byAge({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>): KeysByUse {
   const ok = keys.filter(isOk);
   const current = tessera.spec.keys.flatMap(({ name }) => ok.findLast((key) => key.lineage === name) ?? []);
@@ -26,11 +29,12 @@ function byAge({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>):
 }
 
 /**
- * The keys that can be used. A new one decrypts only until every pod was made with it: one without it would call what is sent to it, or by it, a payload of
- * others. None of them need be Ready for that, since a pod serves only when it has all of its keys; so one that fails for another reason is not waited for.
+ * Splits the keys into current and decrypt-only. A new key becomes current only once every pod was created with it,
+ * because a pod without the key would treat its payloads as belonging to other parties. The pods need not be Ready,
+ * since a pod serves only with all its keys. So a pod that fails for another reason causes no delay.
  */
 export function keysInUse({ tessera, keys, pods }: Pick<TesseraObservation, 'tessera' | 'keys' | 'pods'>): KeysByUse {
-  // A pod of before this was written down has what was current then.
+  // A pod that predates the key annotation has the keys that the status marks as current.
   const before = tessera.status?.keys?.filter(({ current }) => current).map(({ publicKey }) => publicKey);
   const held = pods.flatMap((pod) => {
     const has = payloadAccess(pod)?.keys ?? before;
@@ -38,18 +42,21 @@ export function keysInUse({ tessera, keys, pods }: Pick<TesseraObservation, 'tes
   });
   const ok = keys.filter(isOk);
   const everywhere = ok.filter(({ publicKey }) => held.every((has) => has.has(publicKey)));
-  // Pods that have none of them are stopped before others start.
+  // If no key is on every pod, the old pods are stopped before new ones start.
   const { current } = byAge({ tessera, keys: everywhere.length > 0 ? everywhere : ok });
   return { current, decrypting: ok.filter((key) => !current.includes(key)).reverse() };
 }
 
-/** All keys for the next start, the default sender first. The others keep their places whether they are in use or not, so that only another sender is a restart. */
+/**
+ * Returns all keys for the next start, with the default sender first. The order of the others does not depend on
+ * whether they are current, so only a change of sender causes a restart.
+ */
 export function keysAtStart(
   observation: Pick<TesseraObservation, 'tessera' | 'keys' | 'pods' | 'database'>,
 ): readonly KeyInUse[] {
   const { current, decrypting } = byAge(observation);
   const all = [...current, ...decrypting];
-  // No other pod is ever beside that one.
+  // With an embedded database, two pods never run side by side.
   if (observation.database.kind === 'embedded') return all;
   const sender = keysInUse(observation).current.slice(0, 1);
   return [...sender, ...all.filter((key) => !sender.includes(key))];
@@ -59,11 +66,11 @@ export interface NewKey {
   readonly lineage: string;
   readonly generation: number;
   readonly why: string;
-  /** The request that it answers. */
+  /** Value of the rotation annotation that requested this key. */
   readonly request?: string | undefined;
 }
 
-/** What the annotation asks for. */
+/** Parses the rotation annotation: `<value>` for all keys, or `<key>@<value>` for one. */
 export function rotationRequest({
   metadata,
   spec,
@@ -76,7 +83,7 @@ export function rotationRequest({
 
 const DAY_MS = 86_400_000;
 
-/** The keys that are to be made now: asked for by annotation, or due by age. */
+/** Returns the keys to generate now, by annotation or by age. */
 export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | 'keys'>, now: Date): NewKey[] {
   const { tessera, keys } = observation;
   const request = rotationRequest(tessera);
@@ -85,7 +92,7 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
   const due = tessera.spec.keys.filter(isRotatable).flatMap(({ name }): NewKey[] => {
     const own = keys.filter(({ lineage }) => lineage === name);
     const newest = own.at(-1);
-    // Only what is whole is continued: a gap is a loss, and told as one.
+    // Do not rotate a lineage with a gap. The gap is reported as a lost key.
     if (!newest || !own.every(isOk)) return [];
     const generation = newest.generation + 1;
     const asked = request?.keys.includes(name) && !own.some((key) => isOk(key) && key.rotatedFor === request.value);
@@ -97,7 +104,7 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
   return due.slice(0, Math.max(0, room));
 }
 
-/** Seconds until the next key is due by age; undefined without a schedule. */
+/** Returns the seconds until the next key is due by age, or undefined without a schedule. */
 export function secondsUntilRotation(
   observation: Pick<TesseraObservation, 'tessera' | 'keys'>,
   now: Date,

@@ -20,19 +20,22 @@ import { frameOf } from './plan.ts';
 type MakeDeps = Pick<ControllerDeps, 'applier' | 'now'>;
 
 export interface Made {
-  /** Something was written, so the observation is outdated. */
+  /** Whether any Secret was created, which makes the observation stale. */
   readonly any: boolean;
   readonly rotated: readonly (NewKey & { readonly name: string })[];
 }
 
-/** Keys, the database's password and the nodes' authority, each made once, when nothing can be lost by it. */
+/**
+ * Creates the keys, the embedded database's password and the nodes' CA. Each is created once, and never in place of a
+ * lost key.
+ */
 export async function makeSecrets(deps: MakeDeps, observation: TesseraObservation): Promise<Made> {
   const frame = frameOf(observation);
   const { database, authorities, nodesAuthority } = observation;
   let any = false;
   for (const key of observation.keys) {
     if (!isToBeMade(observation, key)) continue;
-    // A request from before the first key asks for nothing more.
+    // Mark a rotation request that predates the first key as handled.
     const request = rotationRequest(observation.tessera)?.value;
     any = (await makeKey(deps, observation, { lineage: key.lineage, generation: 1, why: '', request })) || any;
   }
@@ -56,8 +59,8 @@ export async function makeSecrets(deps: MakeDeps, observation: TesseraObservatio
 }
 
 /**
- * Makes a key in memory and stores it: sealed, or in Development in the clear. Where its Secret exists nothing is written.
- * @returns false when it could not be made yet: its signer has no key to seal with
+ * Generates a key and stores it sealed, or unencrypted in Development. An existing Secret is not overwritten.
+ * @returns false if the Secret already exists, or if the signer has no sealing key yet
  */
 async function makeKey(deps: MakeDeps, observation: TesseraObservation, of: NewKey): Promise<boolean> {
   const { tessera, signers } = observation;

@@ -22,7 +22,7 @@ const TEN_YEARS = 3650;
 const encode = (text: string) => Buffer.from(text).toString('base64');
 const where = { namespace: 'demo-alpha' };
 
-/** A manager, a node that uses it, and the few things of a cluster that the change of their authority rests on. */
+/** Simulates a Tessera, a node that uses it, and the cluster objects involved in rotating the nodes' CA. */
 class Network {
   time = new Date('2026-03-01T12:00:00Z');
   readonly #secrets = new Map<string, KubeObject>();
@@ -31,7 +31,7 @@ class Network {
   statefulSet: KubeObject | undefined;
   manager: KubeObject | undefined;
   node: KubeObject | undefined;
-  /** What geth read at its start. */
+  /** Client certificate that geth loaded at startup. */
   shown = '';
 
   readonly deps = {
@@ -88,7 +88,7 @@ class Network {
     return observe({ now: this.time, nodesAuthority, statefulSet, pods, certificates: [] });
   }
 
-  /** One look of the manager's controller: the next step, and the configuration of the next pod. */
+  /** Runs one TesseraNode reconcile: takes the next rotation step and updates the pod template. */
   async lookAtManager(): Promise<string> {
     const observation = this.observe();
     await rotateNodesAuthority(this.deps, observation);
@@ -122,7 +122,7 @@ class Network {
     this.manager = { apiVersion: 'v1', kind: 'Pod', metadata: { ...where, name: 'alpha-tessera-0' }, spec };
   }
 
-  /** What the node's controller does for its certificate. */
+  /** Renews the node's client certificate, as the QuorumNode controller does. */
   async lookAtNode(): Promise<string> {
     const authority = issuingAuthority(this.secret('alpha-tessera-nodes-ca'))!;
     const secretName = 'box-ptm-tls';
@@ -138,13 +138,16 @@ class Network {
     this.shown = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
   }
 
-  /** Authorities that the running manager lets nodes in by. */
+  /** Returns the CAs that the running Tessera trusts for nodes. */
   trusted(): string[] {
     const { secretName } = this.manager!.spec.volumes[0].secret;
     return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
   }
 
-  /** geth shows what it read at its start, the door beside it what the Secret holds by now. */
+  /**
+   * Returns the clients that Tessera would reject. geth presents the certificate that it loaded at startup, and the
+   * gateway presents the Secret's current one.
+   */
   refused(): string[] {
     const certificates = { geth: this.shown, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
     return Object.entries(certificates)
@@ -167,8 +170,8 @@ async function network(): Promise<Network> {
   return all;
 }
 
-describe('the authority of the nodes', () => {
-  it('is in the status with its end, and rests while it is young', async () => {
+describe("the nodes' CA of a Tessera", () => {
+  it('appears in the status with its expiry, and is not rotated while new', async () => {
     const all = await network();
     expect(await all.lookAtManager()).toMatch(/^CertificatesValid: /);
     const { certificates } = status(all.observe(), { kind: 'ready', reason: 'Serving', message: '' }, all.time);
@@ -183,22 +186,22 @@ describe('the authority of the nodes', () => {
 
   it.each([
     [
-      'at 60 % of its life',
+      'at 60 % of its lifetime',
       (all: Network) => {
         all.time = new Date('2032-03-01T00:00:00Z');
       },
     ],
     [
-      'at the word of a person',
+      'on request by annotation',
       (all: Network) => {
         const secret = all.secret('alpha-tessera-nodes-ca')!;
         all.store({ ...secret, metadata: { ...secret.metadata, annotations: { [ROTATE_ANNOTATION]: 'one' } } });
       },
     ],
-  ])('is replaced %s, and no node is refused at any moment', async (_, begin) => {
+  ])('is rotated %s without ever rejecting a node', async (_, begin) => {
     const all = await network();
     begin(all);
-    // The node's certificate of a year is another matter.
+    // Renew the node's one-year certificate first, which is unrelated to the rotation.
     await all.restartNode();
     const [old] = all.trusted();
     const told = new Set<string>();
@@ -209,7 +212,7 @@ describe('the authority of the nodes', () => {
       refused.push(...all.refused());
       await all.lookAtNode();
       refused.push(...all.refused());
-      // Each restarts when it is its turn.
+      // Tessera and the node restart at different times.
       if (tick % 5 === 0) all.restartManager();
       refused.push(...all.refused());
       if (tick % 7 === 0) await all.restartNode();
@@ -227,7 +230,7 @@ describe('the authority of the nodes', () => {
     expect(messages).toMatch(/old CA.* Pod demo-alpha\/box-0\./);
   });
 
-  it('that was deleted and is made anew is named, until the manager has restarted with it', async () => {
+  it('is reported after being deleted and recreated, until Tessera restarts', async () => {
     const all = await network();
     const days = TEN_YEARS;
     const another = await createAuthority({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
@@ -240,7 +243,7 @@ describe('the authority of the nodes', () => {
     expect(await all.lookAtManager()).toMatch(/^CertificatesValid: /);
   });
 
-  it('that is damaged is named, and what runs stays as it is', async () => {
+  it('is reported when damaged, and blocks changes to the pod template', async () => {
     const all = await network();
     const secret = all.secret('alpha-tessera-nodes-ca')!;
     all.store({ ...secret, data: { ...secret.data, 'tls.key': encode('nothing') } });

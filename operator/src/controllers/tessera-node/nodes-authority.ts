@@ -15,12 +15,13 @@ import { NODES_AUTHORITY_FILE } from './build/tessera-config.ts';
 import type { NodesAuthorityReading, TesseraObservation } from './observation.ts';
 import { configurationOf } from './rollout.ts';
 
-// The authority of the organization's nodes, Secret `<tessera>-nodes-ca`, is replaced as the organizations' are (see decideRotation): this manager trusts the
-// new one before it issues, and the old one until no node shows a certificate of it.
+// Rotation of the nodes' CA in Secret `<tessera>-nodes-ca`, by the same steps as an organization's CA (see
+// `decideRotation`). Tessera trusts the new CA before it issues certificates, and the old CA until no node presents one
+// of its certificates.
 
 type ReadDeps = Pick<ControllerDeps, 'informers' | 'config' | 'now'>;
 
-/** What the Secret holds, and how far its replacement is; undefined where it does not exist. */
+/** Reads the CA and its rotation progress. Returns undefined if the Secret does not exist. */
 export function readNodesAuthority(
   deps: ReadDeps,
   secret: KubeObject | undefined,
@@ -44,7 +45,10 @@ export function readNodesAuthority(
   }
 }
 
-/** Tessera reads whom it trusts at its start: a pod trusts what its configuration holds, and the next pod what the template's does. */
+/**
+ * Lists the pods and the template that do not trust the CA. Tessera loads CAs only at startup, so each pod trusts what
+ * its configuration Secret holds.
+ */
 function untrusting(
   { informers }: ReadDeps,
   authority: string,
@@ -65,12 +69,15 @@ function untrusting(
   ];
 }
 
-/** Nodes that show a certificate of the authority still. What is in no cache is not known, so the authority stays trusted. */
+/**
+ * Lists the nodes that still present a certificate from the previous CA. If their namespace is not cached, assumes that
+ * some do, so the CA stays trusted.
+ */
 function showing(deps: ReadDeps, previous: string, home: string): string[] {
   return deps.informers.isFollowing(home) ? holding(deps, previous, [home]) : [`any nodes in namespace ${home}`];
 }
 
-/** Takes the next step of its replacement, if there is one: a write to the Secret, which leads to the next reconcile. */
+/** Takes the next rotation step, if any. The step writes the Secret, which triggers the next reconcile. */
 export async function rotateNodesAuthority(
   deps: Pick<ControllerDeps, 'client' | 'informers' | 'now'>,
   { tessera, nodesAuthority: authority }: TesseraObservation,
@@ -80,17 +87,17 @@ export async function rotateNodesAuthority(
   if (decision.kind === 'rest' || decision.kind === 'wait') return;
   const { name, namespace } = tessera.metadata;
   const secret = await readSecret(deps, namespace!, nodesAuthorityName(name));
-  // What was decided rests on this version of the Secret and on no other.
+  // The decision is valid only for the version of the Secret that was read.
   if (secret?.metadata.resourceVersion !== authority.rotation.state.version) return;
   await takeRotationStep(deps, secret!, decision, nodesAuthorityTitle(tessera));
 }
 
-/** Its common name. */
+/** Returns the common name of the nodes' CA. */
 export function nodesAuthorityTitle({ metadata, spec }: TesseraObservation['tessera']): string {
   return `${spec.consortiumRef.name}/${spec.organization}/${metadata.name} nodes`;
 }
 
-/** What is told of it beside the certificates. While it is being replaced, that has time until its end. */
+/** Returns the CA's entry for `status.certificates`. During a rotation, its renewal time is its expiry. */
 export function nodesAuthorityCertificate(observation: TesseraObservation): EnsuredCertificate[] {
   const { tessera, nodesAuthority: authority } = observation;
   if (authority?.kind !== 'usable') return [];
@@ -101,14 +108,14 @@ export function nodesAuthorityCertificate(observation: TesseraObservation): Ensu
   return [ensured(nodesAuthorityName(tessera.metadata.name), facts, trustBundle(state), false, renewAt)];
 }
 
-/** Says that its Secret was deleted, until every pod trusts the one that was made instead. */
+/** Returns a message if the CA was recreated and some pod does not trust it yet. */
 export function nodesAuthorityMadeAnew({ tessera, nodesAuthority: authority }: TesseraObservation): string | undefined {
   if (authority?.kind !== 'usable' || authority.untrusting.length === 0) return undefined;
   const { name, namespace } = tessera.metadata;
   return `Secret ${namespace}/${nodesAuthorityName(name)}, the CA for the nodes that use this Tessera, was deleted and recreated, or had its start date corrected. Nodes with a new certificate are rejected until a restart loads this CA in ${authority.untrusting.join(', ')}.`;
 }
 
-/** Whom its replacement waits for, in words; undefined while there is none. */
+/** Describes what a rotation is waiting for. Undefined if none is in progress. */
 export function nodesAuthorityRotation({ tessera, nodesAuthority: authority }: TesseraObservation): string | undefined {
   if (authority?.kind !== 'usable') return undefined;
   const { name, namespace } = tessera.metadata;

@@ -8,7 +8,7 @@ import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { RotationView } from '../../domain/pki/rotation.ts';
 import type { KeyReading, SignerReading } from '../../domain/tessera/gather-keys.ts';
 
-/** What gather read: everything that a decision about one transaction manager rests on, at one moment. */
+/** All inputs to the decisions about one TesseraNode, as read by `gather`. */
 export interface TesseraObservation extends Elsewhere {
   readonly now: Date;
   readonly tessera: TesseraNode;
@@ -20,25 +20,30 @@ export interface TesseraObservation extends Elsewhere {
     readonly defaultTesseraImage?: string | undefined;
   };
   readonly directory?: MemberDirectory | undefined;
-  /** PEM, from the organization's namespace. */
+  /** CA bundles in PEM format, from the TesseraNode's namespace. */
   readonly authorities: {
     readonly organization?: string | undefined;
     readonly operator?: string | undefined;
     readonly members?: string | undefined;
     /** Value of MEMBER_CAS_ANNOTATION. */
     readonly memberOwners?: string | undefined;
-    /** Vouches for the organization's GoQuorum nodes alone; see build/secrets.ts. While it is replaced, both. */
+    /**
+     * CA that signs only the organization's GoQuorum nodes (see domain/tessera/secrets.ts). Holds both CAs during a
+     * rotation.
+     */
     readonly nodes?: string | undefined;
   };
-  /** The last of them as its Secret has it; absent until that exists. */
+  /** State of the nodes' CA. Absent until its Secret exists. */
   readonly nodesAuthority?: NodesAuthorityReading | undefined;
-  /** As they were seen to in this reconcile. */
+  /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Why they could not be. */
+  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
-  /** By the order of `spec.keys`, each with all that rotation made of it, oldest first; empty while the namespace is not prepared. */
+  /**
+   * Keys in the order of `spec.keys`, each entry's generations oldest first. Empty while the namespace is not prepared.
+   */
   readonly keys: readonly KeyReading[];
-  /** Signers that sealed keys name, by name. */
+  /** Signers of sealed keys, by name. */
   readonly signers: Readonly<Record<string, SignerReading>>;
   readonly database: DatabaseReading;
   /** Every TesseraNode of the consortium in this cluster, this one included, as `namespace/name`. */
@@ -48,27 +53,27 @@ export interface TesseraObservation extends Elsewhere {
   readonly statefulSet?: KubeObject | undefined;
   /** Service `<tessera>-p2p-external`. */
   readonly externalService?: KubeObject | undefined;
-  /** See aliasesWithin. */
+  /** See `inClusterAliases`. */
   readonly aliases?: readonly HostAlias[] | undefined;
-  /** By their ordinal. */
+  /** Sorted by ordinal. */
   readonly pods: readonly KubeObject[];
-  /** What the companions say, in the order of `pods`; absent where none was asked. */
+  /** Responses of the Tessera sidecars, in the order of `pods`. Absent for a pod that was not queried. */
   readonly companions?: readonly (CompanionReading | undefined)[] | undefined;
-  /** Cordoned Kubernetes nodes that its pods run on. */
+  /** Cordoned Kubernetes nodes on which this Tessera's pods run. */
   readonly cordoned?: readonly string[] | undefined;
 }
 
 /** The state of the consortium's other Tesseras. */
 export interface Elsewhere {
-  /** `namespace/name` of one that is down and has been waiting to be scheduled for less than five minutes. */
+  /** `namespace/name` of a Tessera that is down and has been waiting to be scheduled for less than five minutes. */
   readonly pendingElsewhere?: string | undefined;
-  /** The disruption budget of one is open for a drain. */
+  /** Whether another Tessera's disruption budget is open for a drain. */
   readonly evictableElsewhere?: boolean | undefined;
-  /** One has a pod that is due for a restart. */
+  /** Whether another Tessera has a pod that is due for a restart. */
   readonly outdatedElsewhere?: boolean | undefined;
-  /** Name of another transaction manager of the consortium whose pod is away for a moment, or about to be. */
+  /** Name of another Tessera that is restarting or about to restart. */
   readonly restartingElsewhere?: string | undefined;
-  /** Images with which other managers of the consortium do not come up, each with the name of one. */
+  /** Images with which other Tesseras failed to start, each with the name of one such Tessera. */
   readonly failedImages?: ReadonlyMap<string, string> | undefined;
 }
 
@@ -76,16 +81,16 @@ export type NodesAuthorityReading =
   | {
       readonly kind: 'usable';
       readonly rotation: RotationView;
-      /** What does not trust it yet: it was made anew, since its Secret was deleted. */
+      /** Pods and templates that do not trust the current CA yet, because its Secret was deleted and recreated. */
       readonly untrusting: readonly string[];
     }
-  /** `problem` goes behind the name of the Secret. */
+  /** `problem` is a sentence fragment that follows the Secret's name. */
   | { readonly kind: 'unusable'; readonly problem: string };
 
 export type DatabaseReading =
   /** The namespace is not prepared yet. */
   | { readonly kind: 'unread' }
-  /** `hasPassword`: its Secret is there. */
+  /** `hasPassword` is whether the password Secret exists. */
   | { readonly kind: 'embedded'; readonly hasPassword: boolean }
   | PostgresReading;
 
@@ -96,31 +101,31 @@ export interface PostgresReading {
   readonly port: number;
   readonly name: string;
   readonly user: string;
-  /** The Secret with certificate or password. */
+  /** Secret with the client certificate or password. */
   readonly secretName: string;
   readonly authentication:
     | {
         readonly kind: 'certificate';
-        /** Certificate and key are secret texts in PEM; absent until they exist. */
+        /** Certificate and private key in PEM format. Absent until they exist. */
         readonly credentials?: { readonly certificate: string; readonly key: string } | undefined;
-        /** The operator issues them. */
+        /** Whether the operator issues the certificate. */
         readonly issued: boolean;
-        /** The user's own, where he brings one. */
+        /** User-supplied certificate, if any. */
         readonly given?: GivenCertificate | undefined;
       }
     | {
         readonly kind: 'password';
-        /** Key in the Secret. */
+        /** Key of the password in the Secret. */
         readonly key: string;
-        /** Version of the Secret; absent where it or its key does not exist. */
+        /** resourceVersion of the Secret. Absent if the Secret or the key is missing. */
         readonly version?: string | undefined;
       };
-  /** PEM; what it was looked for in, in words. */
+  /** CA bundle in PEM format. `caSource` describes where it is expected, for messages. */
   readonly caBundle?: string | undefined;
   readonly caSource: string;
 }
 
-/** An answer of the container beside Tessera, or why there is none. */
+/** The Tessera sidecar's response, or the reason why there is none. */
 export interface CompanionReading {
   readonly at: Date;
   readonly status?: TesseraStatus | undefined;

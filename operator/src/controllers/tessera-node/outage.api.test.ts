@@ -90,7 +90,7 @@ async function setRevision(name: string, updateRevision: string): Promise<void> 
   await setStatus(STATEFULSETS, name, { observedGeneration: metadata.generation, updateRevision, replicas: 1 });
 }
 
-/** Lets a terminating pod go, and creates the StatefulSet's pod. */
+/** Removes a terminating pod's finalizer, and creates the StatefulSet's next pod. */
 async function replacePod(name: string, revision: string): Promise<void> {
   if (await get(PODS, `${name}-0`)) await patch(PODS, `${name}-0`, { metadata: { finalizers: null } });
   const pod = podOf(await eventually(() => get(STATEFULSETS, name), `StatefulSet ${name} exists`));
@@ -150,7 +150,7 @@ it('keeps the pod template of a Tessera when an organization without Tessera joi
   expect((await get(STATEFULSETS, 'box'))!.spec.template).toEqual(before);
 });
 
-it('keeps a Tessera that has no second pod while its node must not be stopped', async () => {
+it("does not restart a single-pod Tessera while its node's rollout is paused", async () => {
   await patch(QUORUMNODES, 'member', { spec: { rollout: { paused: true } } });
   await setRevision('box', 'two');
   await reports(TESSERANODES, 'box', 'RolloutWaiting', 'spec.rollout.paused');
@@ -158,7 +158,7 @@ it('keeps a Tessera that has no second pod while its node must not be stopped', 
   expect([await isTerminating('box'), await isTerminating('member')]).toEqual([false, false]);
 });
 
-it('stops geth before the Tessera, and holds it until the new Tessera is Ready, also across an operator restart', async () => {
+it('stops geth before Tessera and holds it until the new Tessera is Ready, across an operator restart', async () => {
   await patch(QUORUMNODES, 'member', { spec: { rollout: { paused: false } } });
   await terminates('member');
   await reports(QUORUMNODES, 'member', 'TesseraNotReady');
@@ -188,7 +188,7 @@ it('releases geth when the change to the Tessera is reverted', async () => {
   expect(await isTerminating('box')).toBe(false);
 });
 
-it('tells gateways the new default sender, and relays Q2T, when a key is forgotten', async () => {
+it('gives gateways the new default sender, and relays Q2T, when a key is forgotten', async () => {
   const sender = async () => JSON.parse((await peersFile(SENDERS_FILE)) ?? '{}').box;
   const [old] = (await get(TESSERANODES, 'box'))!.status.publicKeys;
   expect(await sender()).toBe(old);

@@ -9,14 +9,14 @@ import { keysAtStart, keysInUse } from './lineage.ts';
 import { payloadAccess, payloadAnnotations } from './payloads.ts';
 import { rollout } from './rollout.ts';
 
-/** A manager in a cluster where anything may happen between two looks of the operator, which remembers nothing. */
+/** Simulates a Tessera whose cluster can change arbitrarily between reconciles of a stateless operator. */
 class Cluster {
   readonly #replicas: number;
   #generation = 1;
   #host = 'one';
   #pods: KubeObject[] = [];
   #set: KubeObject | undefined;
-  /** What the status says others may send to. */
+  /** Public keys that the status publishes as current. */
   told: string[] = [];
 
   constructor(replicas: number) {
@@ -35,7 +35,7 @@ class Cluster {
     this.#pods.splice(index, 1);
   };
 
-  /** The operator's reconcile, as far as keys and pods go. */
+  /** Runs the parts of a reconcile that concern keys and pods. */
   look = () => {
     const keys = Array.from({ length: this.#generation }, (_, index) => {
       const name = generationName('default', index + 1);
@@ -56,7 +56,7 @@ class Cluster {
       this.#pods = this.#pods.filter((one) => one !== decision.pod && one !== decision.twin);
   };
 
-  /** What the StatefulSet's controller does. */
+  /** Creates missing pods, as the StatefulSet controller does. */
   make = () => {
     const { replicas = 0, template } = this.#set?.spec ?? {};
     this.#pods = Array.from({ length: replicas }, (_, ordinal) => {
@@ -72,7 +72,7 @@ class Cluster {
     if (one) this.#pods[index] = { ...one, status: pod().status };
   };
 
-  /** What those can read that serve. */
+  /** Returns the database and keys of each serving pod. */
   serving = () =>
     this.#pods.filter(({ status }) => status?.conditions[0].status === 'True').map((one) => payloadAccess(one)!);
 }
@@ -85,7 +85,7 @@ function expectNothingLost({ told, serving }: Cluster): void {
   if (unread.length > 0 || databases.size > 1) throw new Error(`lost: ${JSON.stringify({ told, all })}`);
 }
 
-/** Goes on until all pods serve with the newest key. */
+/** Runs the simulation until all pods serve with the newest key. */
 function settle(cluster: Cluster, replicas: number, sender: string): void {
   const { look, make, start } = cluster;
   const round = [look, make, look, () => start(0), look, () => start(1)];
@@ -113,8 +113,8 @@ const happenings = (...changes: ('rotate' | 'moveDatabase')[]) =>
 const newest = (steps: readonly (readonly [string, number?])[]) =>
   generationName('default', 1 + steps.filter(([step]) => step === 'rotate').length);
 
-describe.each([1, 2])('of %i pods', (replicas) => {
-  it('each that serves reads what is sent to or by any other, whenever a key is rotated', () => {
+describe.each([1, 2])('a Tessera with %i replicas', (replicas) => {
+  it('keeps every payload readable by every serving pod during key rotations', () => {
     const property = fc.property(happenings('rotate'), (steps) => {
       const cluster = new Cluster(replicas);
       settle(cluster, replicas, 'default');
@@ -127,7 +127,7 @@ describe.each([1, 2])('of %i pods', (replicas) => {
     fc.assert(property, { numRuns: 150 });
   });
 
-  it('none serves beside one with another database, when the operator looks before a new one is Ready', () => {
+  it('never serves from two databases at once, if a reconcile runs before a new pod is Ready', () => {
     const property = fc.property(happenings('rotate', 'moveDatabase'), (steps) => {
       const cluster = new Cluster(replicas);
       settle(cluster, replicas, 'default');

@@ -14,14 +14,24 @@ const members = { alpha: 'a', bravo: 'b', charlie: 'c' };
 // Organizations alpha and bravo have a Tessera.
 it.each<[string, Record<string, string>, string, string]>([
   ['a new Tessera trusts only organizations with a Tessera', members, '', 'ab'],
-  ['an organization without Tessera joins', { ...members, delta: 'd' }, 'ab', 'ab'],
-  ['an organization without Tessera rotates its CA', { ...members, charlie: 'cC' }, 'ab', 'ab'],
-  ['a peer rotates its CA', { ...members, bravo: 'bB' }, 'ab', 'abB'],
-  ['a peer retires its old CA', { ...members, bravo: 'B' }, 'abB', 'aB'],
-  ['an organization gets its first Tessera', members, 'a', 'ab'],
-  ['a Tessera of an earlier release keeps all members', { ...members, delta: 'd' }, 'abc', 'abc'],
-  ['a trusted organization leaves', { alpha: 'a', bravo: 'b' }, 'abc', 'ab'],
-  ['a trusted organization without Tessera rotates its CA', { ...members, charlie: 'cC' }, 'abc', 'ab'],
+  ['the trusted CAs are unchanged when an organization without Tessera joins', { ...members, delta: 'd' }, 'ab', 'ab'],
+  [
+    'the trusted CAs are unchanged when an organization without Tessera rotates its CA',
+    { ...members, charlie: 'cC' },
+    'ab',
+    'ab',
+  ],
+  ["a peer's new CA is added when it rotates", { ...members, bravo: 'bB' }, 'ab', 'abB'],
+  ["a peer's old CA is dropped when it is retired", { ...members, bravo: 'B' }, 'abB', 'aB'],
+  ["an organization's CA is added when it gets its first Tessera", members, 'a', 'ab'],
+  ['a Tessera from an earlier release keeps the CAs that it trusts', { ...members, delta: 'd' }, 'abc', 'abc'],
+  ["an organization's CA is dropped when it leaves", { alpha: 'a', bravo: 'b' }, 'abc', 'ab'],
+  [
+    'a trusted organization without Tessera is dropped when it rotates its CA',
+    { ...members, charlie: 'cC' },
+    'abc',
+    'ab',
+  ],
 ])('%s', (_, owners, current, expected) => {
   const annotations = { [TRUSTS_ANNOTATION]: trustedIn(bundle(current)) };
   const statefulSet = current

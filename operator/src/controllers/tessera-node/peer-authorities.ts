@@ -3,8 +3,9 @@ import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
 import type { TesseraObservation } from './observation.ts';
 
 /**
- * Selects the CAs in `members-ca` that Tessera trusts: those of its own organization and of the organizations that have a Tessera. Tessera reads
- * them only at startup, so trusting every member would restart it for organizations that it never talks to.
+ * Selects the CAs in `members-ca` that Tessera trusts: those of its own organization and of the organizations that have
+ * a Tessera. Tessera reads them only at startup, so trusting every member would restart it for organizations that it
+ * never connects to.
  *
  * The CAs of the current pod template are kept while they include the needed ones and all still belong to members.
  * @returns PEM certificates, in the order of the bundle

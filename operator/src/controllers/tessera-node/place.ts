@@ -2,8 +2,8 @@ import { namespaceOf, organizationOf } from '../../domain/workload/membership.ts
 import type { TesseraObservation } from './observation.ts';
 
 /**
- * Namespace of the organization itself: there are its authority, its nodes and its signers. It is the manager's own, unless the manager is in a
- * namespace for transaction managers alone.
+ * Returns the organization's namespace, which holds its CA, nodes and signers. It is the TesseraNode's own namespace
+ * unless Tessera has a dedicated one.
  */
 export function homeOf({ tessera, consortium }: Pick<TesseraObservation, 'tessera' | 'consortium'>): string {
   const organization = organizationOf(tessera, consortium);

@@ -48,7 +48,7 @@ export function frameOf(
 }
 
 const unique = <T>(values: readonly T[]) => [...new Set(values)];
-/** An IPv6 address without the brackets of a URL. */
+/** Strips the URL brackets from an IPv6 address. */
 const bare = (hostname: string) => hostname.replace(/^\[|\]$/g, '');
 
 function vaultsOf({ tessera }: Pick<TesseraObservation, 'tessera'>) {
@@ -87,8 +87,8 @@ export function accessOf(observation: TesseraObservation): TesseraAccess {
 }
 
 /**
- * All other managers in the directory, by the names that the status tells of them: `<organization>/<name>`, since many are called the same. One outside the
- * cluster goes by host and port.
+ * Lists the other Tesseras in the directory. Each is named `<organization>/<name>`, because names repeat across
+ * organizations. A Tessera outside the cluster has its host and port in place of a name.
  */
 export function peersOf(
   directory: MemberDirectory,
@@ -106,7 +106,7 @@ export function peersOf(
   return [...byUrl].map(([url, name]) => ({ name, url })).sort((a, b) => (a.url < b.url ? -1 : 1));
 }
 
-/** What Tessera is started with. The observation must have no finding that blocks the template. */
+/** Plans Tessera's configuration. The observation must have no finding that blocks the template. */
 export function planOf(observation: TesseraObservation): TesseraPlan {
   const { directory, authorities } = observation;
   if (!directory || !authorities.members || !authorities.nodes)
@@ -193,6 +193,6 @@ function passwordOf({ tessera, database }: TesseraObservation): NonNullable<Tess
   if (database.kind === 'postgres' && database.authentication.kind === 'password') {
     return { secretName: database.secretName, ...database.authentication };
   }
-  // Made once with the volume, and the same for ever.
+  // The embedded database's password is created once and never changes, so it has no version.
   return { secretName: databasePasswordName(tessera.metadata.name), key: 'password' };
 }

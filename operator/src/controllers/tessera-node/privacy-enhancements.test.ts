@@ -14,10 +14,10 @@ function observed(genesis: object, stored?: object): TesseraObservation {
 }
 
 it.each([
-  ['a new genesis without them', { create: {} }, undefined, false],
-  ['a new genesis with them, not stored yet', { create: { privacyEnhancements: true } }, undefined, true],
-  ['an imported genesis without them', imported, {}, false],
-  ['an imported genesis with them', imported, { privacyEnhancements: true }, true],
+  ['a new genesis that disables them', { create: {} }, undefined, false],
+  ['a new genesis that enables them and is not stored yet', { create: { privacyEnhancements: true } }, undefined, true],
+  ['an imported genesis that disables them', imported, {}, false],
+  ['an imported genesis that enables them', imported, { privacyEnhancements: true }, true],
 ])('privacy enhancements follow %s', (_, genesis, stored, enabled) => {
   const observation = observed(genesis, stored);
   expect(decide(observation)).toEqual([]);

@@ -57,9 +57,12 @@ import { endsService, type Restart, type Rollout, rollout, stepTaken, turnIsOver
 import { status, verdict } from './status.ts';
 import { ASK_AGAIN_SECONDS, CompanionWatch } from './watch.ts';
 
-/** Seconds until it is looked at again although nothing was told. Secrets of users are not watched. */
+/** Requeue delays, in seconds. User-supplied Secrets are not watched, so they are polled. */
 const LOOK_AGAIN = { userSecrets: 5, notReady: 10, nodesStopping: 1 } as const;
-/** Tessera reads its certificates at its start only, so each new one is a restart, and nobody's wish makes them more. */
+/**
+ * Lifetime of Tessera's certificates. It is not configurable, because Tessera reads them only at startup and each
+ * renewal is a restart.
+ */
 const TESSERA_DAYS = 90;
 const USER_SECRETS = new Set<string>([
   reasons.KeyNotFound,
@@ -77,19 +80,19 @@ interface Applied {
   readonly observation: TesseraObservation;
   readonly findings: Finding[];
   readonly renewSeconds?: number;
-  /** The StatefulSet as it is declared, with as many pods as spec says; absent where it was not applied. */
+  /** The desired StatefulSet, without a temporary second pod. Absent if it was not applied. */
   readonly declared?: KubeObject;
 }
 
-/** One transaction manager's way from what is declared to what runs. */
+/** Reconciles TesseraNodes, and coordinates their restarts and evictions. */
 export class TesseraNodeReconciler {
   readonly #deps: ControllerDeps;
   readonly #lock: RolloutLock;
   readonly #paired: PairedStops;
   readonly #evictions: EvictionTurns;
-  /** Pod, by its uid, that a manager restarted last. */
+  /** UID of the pod that was last restarted, per TesseraNode. */
   readonly #restarted = new Map<string, string>();
-  /** StatefulSets as they were written last: a cache that is behind would have a second pod taken away again. */
+  /** StatefulSets as last written. Applying from a lagging cache would remove a temporary second pod again. */
   readonly #written = new OwnWrites<KubeObject>();
   readonly #companions: CompanionWatch;
 
@@ -112,7 +115,7 @@ export class TesseraNodeReconciler {
       this.#companions.keepOnly([], id);
       return { kind: 'done' };
     }
-    // Children go with the garbage collector; keys and volumes stay.
+    // The garbage collector deletes the children. Keys and volumes are kept.
     if (tessera.metadata.deletionTimestamp) return { kind: 'done' };
     const rejections = new Rejections(this.#deps, TESSERANODES, tessera);
     return rejections.during(() => this.#reconcile(id, tessera, rejections));
@@ -183,7 +186,7 @@ export class TesseraNodeReconciler {
     const renewSeconds = Math.min(
       ...certificates.map((certificate) => secondsUntil(certificate.renewAt, this.#deps.now())),
     );
-    // An address that came meanwhile is not in the certificate yet.
+    // Keep the earlier Service: an address assigned since then is not in the certificate yet.
     const { externalService } = before;
     const observation = { ...(await this.#createSecrets(before, foundBefore)), externalService, certificates };
     await rotateNodesAuthority(this.#deps, observation);
@@ -205,7 +208,10 @@ export class TesseraNodeReconciler {
     return { observation: { ...observation, statefulSet }, findings, renewSeconds, declared };
   }
 
-  /** Secrets are made only after everything else fits; then what is really there is read again: another process may have been first. */
+  /**
+   * Creates missing Secrets unless a finding is stalled, then gathers again, because another process may have created
+   * them first.
+   */
   async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<TesseraObservation> {
     if (findings.some((finding) => finding.kind === 'stalled')) return observation;
     const { any, rotated } = await makeSecrets(this.#deps, observation);
@@ -243,7 +249,7 @@ export class TesseraNodeReconciler {
       commonName: name,
       ...certificateNames(frame),
       usages: ['server', 'client'],
-      // of PEM keys Tessera reads RSA alone, and does not start with another
+      // Tessera reads only RSA keys from PEM, and fails to start with other types.
       keyKind: 'rsa',
       days: TESSERA_DAYS,
     });
@@ -262,7 +268,10 @@ export class TesseraNodeReconciler {
     return second ? [first, second] : [first];
   }
 
-  /** Makes the configuration. @returns the StatefulSet that is to run with it */
+  /**
+   * Creates the configuration Secret.
+   * @returns the StatefulSet that uses it
+   */
   async #declareWorkload(observation: TesseraObservation, fingerprint: string): Promise<KubeObject> {
     const frame = frameOf(observation);
     const start = planOf(observation);
@@ -271,7 +280,7 @@ export class TesseraNodeReconciler {
     const live = this.#deps.informers.of(SECRETS).get({ name, namespace: namespace! });
     await this.#deps.applier.createOnly(SECRETS, configuration, live ?? null);
     const plan = podPlanOf(observation, start, { name, files: tesseraFiles(configuration) }, fingerprint);
-    // The API server lets nobody change the claim template; a larger volume is asked for at the claim.
+    // A StatefulSet's claim template is immutable. A larger size is requested on the PVC instead.
     const claim = observation.statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
     const size: unknown = claim?.resources?.requests?.storage;
     const storage =
@@ -340,7 +349,7 @@ export class TesseraNodeReconciler {
     return decision;
   }
 
-  /** A Tessera whose restart is rejected does not hold back the others. */
+  /** Releases the lock after a rejected rollout step, so that this Tessera does not block the others. */
   #giveUpTurn(id: string): Rollout {
     this.#lock.forget(id);
     this.#restarted.delete(id);

@@ -8,7 +8,7 @@ import { payloadAnnotations } from './payloads.ts';
 import { endsService, isSurging, rollout, stepTaken, turnIsOver } from './rollout.ts';
 import { verdict } from './status.ts';
 
-/** The restart of a manager with one pod, whose database is shared. Revision `two` is what is wanted. */
+/** These tests restart a single-replica Tessera with a shared database. Revision `two` is the desired one. */
 const WANTED = ['new', 'old'];
 const reading = (keys = WANTED, database = 'shared') => ({ annotations: payloadAnnotations({ database, keys }) });
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
@@ -42,8 +42,8 @@ const surging = (seconds: number) => withSurge(one, ago(seconds));
 const step = (set: KubeObject, pods: KubeObject[], change: Partial<TesseraObservation> = {}, lockedBy?: string) =>
   rollout(observe({ statefulSet: set, pods, ...change }), lockedBy);
 
-describe('a single pod that serves and is outdated', () => {
-  it('gets a second one, as an event tells', () => {
+describe('a single outdated pod that is serving', () => {
+  it('gets a second pod, and the event names both pods', () => {
     const decision = step(one, [old()]);
     expect(decision.kind).toBe('surge');
     expect(stepTaken(decision)).toMatch(/^Starting.*alpha-validator-1.*alpha-validator-0.*template/);
@@ -55,18 +55,30 @@ describe('a single pod that serves and is outdated', () => {
   });
 
   it.each<[string, KubeObject, Partial<TesseraObservation>, string | undefined, string]>([
-    ['not before its turn', old(), { restartingElsewhere: 'bravo-tessera' }, undefined, 'wait'],
-    ['not while another holds the lock', old(), {}, 'demo-bravo/bravo-tessera', 'wait'],
-    ['not when it does not serve', old({ ready: false }), {}, undefined, 'restart'],
-    ['not beside another database', old({ database: 'other' }), {}, undefined, 'restart'],
-    ['not when it lacks the key that the new one sends with', old({ keys: ['old'] }), {}, undefined, 'restart'],
-    ['not when the new one lacks the key that it sends with', old({ keys: ['gone', 'new'] }), {}, undefined, 'restart'],
-    ['also when the other key sends there', old({ keys: ['old', 'new'] }), {}, undefined, 'surge'],
+    ['waits while another Tessera restarts', old(), { restartingElsewhere: 'bravo-tessera' }, undefined, 'wait'],
+    ['waits while another Tessera holds the lock', old(), {}, 'demo-bravo/bravo-tessera', 'wait'],
+    ['restarts in place when it is not Ready', old({ ready: false }), {}, undefined, 'restart'],
+    ['restarts in place when the database changes', old({ database: 'other' }), {}, undefined, 'restart'],
+    ['restarts in place when it lacks the new sender key', old({ keys: ['old'] }), {}, undefined, 'restart'],
+    [
+      'restarts in place when the new pod lacks its sender key',
+      old({ keys: ['gone', 'new'] }),
+      {},
+      undefined,
+      'restart',
+    ],
+    [
+      'gets a second pod when only the order of the keys changes',
+      old({ keys: ['old', 'new'] }),
+      {},
+      undefined,
+      'surge',
+    ],
   ])('%s', (_, running, change, lockedBy, kind) => {
     expect(step(one, [running], change, lockedBy).kind).toBe(kind);
   });
 
-  it('is restarted in place where the database is its own', () => {
+  it('restarts in place with an embedded database', () => {
     const set = { ...one, spec: { replicas: 1, template: {} } };
     expect(step(set, [old()])).toMatchObject({
       kind: 'restart',
@@ -75,38 +87,43 @@ describe('a single pod that serves and is outdated', () => {
   });
 });
 
-describe('with a second pod', () => {
+describe('a restart with a second pod', () => {
   it.each<[string, KubeObject[], number, string]>([
-    ['it is waited for while it is made', [old()], 5, 'underway'],
-    ['it is waited for while it starts', [old(), second({ ready: false })], 120, 'underway'],
-    ['it may look for a machine for a moment', [old(), second({ homeless: true })], 10, 'underway'],
-    ['the first one serves on when it fails', [old(), second(failing)], 600, 'underway'],
-    ['the first one restarts when it is Ready', [old(), second()], 60, 'restart'],
-    ['the first one restarts when it does not serve', [old({ ready: false }), second({ ready: false })], 9, 'restart'],
-    ['it stays while the first one stops', [old({ deleting: true }), second()], 60, 'underway'],
-    ['it stays while the first one is made', [second()], 60, 'underway'],
-    ['it stays while the first one starts', [first({ ready: false }), second()], 60, 'underway'],
-    ['it stays while the first one fits no machine', [first({ homeless: true }), second()], 600, 'underway'],
-    ['it may look anew when it was there and is gone', [old()], 70, 'surge'],
-    ['it goes when the first one serves again', [first(), second()], 90, 'settle'],
-    ['it goes when the change is taken back', [first(), second(failing)], 90, 'settle'],
-    ['it goes when there is something newer', [old(), second({ revision: 'one' })], 90, 'settle'],
+    ['waits for the second pod to be created', [old()], 5, 'underway'],
+    ['waits for the second pod to start', [old(), second({ ready: false })], 120, 'underway'],
+    ['waits briefly for the second pod to be scheduled', [old(), second({ homeless: true })], 10, 'underway'],
+    ['keeps the first pod when the second fails', [old(), second(failing)], 600, 'underway'],
+    ['restarts the first pod when the second is Ready', [old(), second()], 60, 'restart'],
+    ['restarts the first pod when it is not Ready', [old({ ready: false }), second({ ready: false })], 9, 'restart'],
+    ['keeps the second pod while the first terminates', [old({ deleting: true }), second()], 60, 'underway'],
+    ['keeps the second pod while the first is recreated', [second()], 60, 'underway'],
+    ['keeps the second pod while the first starts', [first({ ready: false }), second()], 60, 'underway'],
+    ['keeps the second pod while the first is unschedulable', [first({ homeless: true }), second()], 600, 'underway'],
+    ['starts over when the second pod has disappeared', [old()], 70, 'surge'],
+    ['removes the second pod when the first serves again', [first(), second()], 90, 'settle'],
+    ['removes the second pod when the change is reverted', [first(), second(failing)], 90, 'settle'],
+    ['removes the second pod when it is itself outdated', [old(), second({ revision: 'one' })], 90, 'settle'],
     [
-      'it goes before the first one serves with another database',
+      'removes the second pod before the first serves from another database',
       [first({ ready: false }), second({ revision: 'one', database: 'other' })],
       90,
       'settle',
     ],
-    ['it never serves beside a first one with another database', [old({ database: 'other' }), second()], 90, 'settle'],
     [
-      'it goes when the first one will come back with another',
+      'removes the second pod when the first uses another database',
+      [old({ database: 'other' }), second()],
+      90,
+      'settle',
+    ],
+    [
+      'removes the second pod when the first will return with another database',
       [second({ revision: 'one', database: 'other' })],
       90,
       'settle',
     ],
   ])('%s', (_, pods, seconds, kind) => expect(step(surging(seconds), pods).kind).toBe(kind));
 
-  it('that finds no place, or is refused by a quota, the first one restarts alone, and the event says so', () => {
+  it('restarts the first pod alone when the second is unschedulable or never created, and reports why', () => {
     for (const pods of [[old(), second({ homeless: true })], [old()]]) {
       const decision = step(surging(25), pods);
       expect(decision).toMatchObject({
@@ -121,27 +138,27 @@ describe('with a second pod', () => {
     expect(verdict(observation, [], underway)).toMatchObject({ kind: 'progressing', reason: 'RolloutUnderway' });
   });
 
-  it('that fails is told of', () => {
+  it('reports a failing second pod', () => {
     const observation = observe({ statefulSet: surging(60), pods: [old(), second(failing)] });
     const { kind, reason, message } = verdict(observation, [], { kind: 'underway' });
     expect([kind, reason]).toEqual(['failing', 'ContainerFailing']);
     expect(message).toMatch(/alpha-validator-1.*geth.*ImagePullBackOff/);
   });
 
-  it('goes on though others would restart, but not while one does', () => {
+  it("continues while another Tessera's pod is down, but waits for the lock", () => {
     const pods = [old(), second()];
     expect(step(surging(60), pods, { restartingElsewhere: 'bravo-tessera' }).kind).toBe('restart');
     expect(step(surging(60), pods, {}, 'demo-bravo/bravo-tessera').kind).toBe('wait');
   });
 });
 
-describe('two pods', () => {
+describe('the restart of two replicas', () => {
   const two = { ...one, spec: { ...one.spec, replicas: 2 } };
   const other = { revision: 'one', database: 'other' };
   const names = (decision: ReturnType<typeof rollout>) =>
     decision.kind === 'restart' ? [decision.pod, decision.twin].map((each) => each?.metadata.name) : decision.kind;
 
-  it('with another database than the new ones stop together, in their turn, and the event says so', () => {
+  it('stops both together, in turn with other Tesseras, when the database changes', () => {
     const pods = [old(other), second(other)];
     const decision = step(two, pods);
     expect(names(decision)).toEqual(['alpha-validator-0', 'alpha-validator-1']);
@@ -151,12 +168,12 @@ describe('two pods', () => {
     expect(names(step(two, down, { restartingElsewhere: 'bravo-tessera' }))).toHaveLength(2);
   });
 
-  it('of which one came back with another database: the other stops at once, whoever restarts', () => {
+  it('stops the old pod at once, ignoring the lock, when the other returns with a new database', () => {
     const decision = step(two, [first({ ready: false }), second(other)], {}, 'demo-bravo/bravo-tessera');
     expect(decision).toMatchObject({ kind: 'restart', atOnce: true, pod: { metadata: { name: 'alpha-validator-1' } } });
   });
 
-  it('of which each has what the other sends with restart one after the other', () => {
+  it("proceeds one pod at a time when each has the other's sender key", () => {
     const before = { revision: 'one', keys: ['old', 'new'] };
     expect(names(step(two, [old(before), second(before)]))).toEqual(['alpha-validator-0', undefined]);
     expect(names(step(two, [first(), second(before)]))).toEqual(['alpha-validator-1', undefined]);
@@ -165,37 +182,42 @@ describe('two pods', () => {
 
 it.each<[string, KubeObject, KubeObject[], boolean]>([
   ['of the only pod', { ...one, spec: { replicas: 1, template: {} } }, [old()], true],
-  ['of one that does not serve', one, [old({ ready: false })], false],
-  ['of one of two', { ...one, spec: { ...one.spec, replicas: 2 } }, [old(), second({ revision: 'one' })], false],
+  ['of a pod that is not Ready', one, [old({ ready: false })], false],
   [
-    'of both at once',
+    'of one of two replicas',
+    { ...one, spec: { ...one.spec, replicas: 2 } },
+    [old(), second({ revision: 'one' })],
+    false,
+  ],
+  [
+    'of both replicas at once',
     { ...one, spec: { ...one.spec, replicas: 2 } },
     [old({ database: 'other' }), second({ revision: 'one', database: 'other' })],
     true,
   ],
-  ['beside a second one', surging(60), [old(), second()], false],
-  ['where a second one found no place', surging(25), [old(), second({ homeless: true })], false],
-])('a restart %s leaves its nodes without a manager, or not', (_, set, pods, expected) => {
+  ['beside a second pod', surging(60), [old(), second()], false],
+  ['after the second pod could not be scheduled', surging(25), [old(), second({ homeless: true })], false],
+])('endsService is true only if the last serving pod stops in turn: a restart %s', (_, set, pods, expected) => {
   const decision = step(set, pods);
   expect(decision.kind === 'restart' && endsService(decision, pods)).toBe(expected);
   expect(decision.kind).toBe('restart');
 });
 
-describe('others', () => {
+describe('other Tesseras', () => {
   it.each<[string, KubeObject, KubeObject[], boolean]>([
-    ['wait for the second pod to be made', surging(1), [old()], true],
-    ['wait between two steps', surging(200), [old(), second()], true],
-    ['do not wait for a step that nobody takes', surging(400), [old(), second()], false],
-    ['do not wait for a second pod that fails', surging(200), [old(), second(failing)], false],
-    ['do not wait for one that has none', one, [old()], false],
+    ['wait while a second pod is being created', surging(1), [old()], true],
+    ['wait between two steps of a restart with a second pod', surging(200), [old(), second()], true],
+    ['stop waiting when the next step is overdue', surging(400), [old(), second()], false],
+    ['do not wait for a failing second pod', surging(200), [old(), second(failing)], false],
+    ['do not wait for a Tessera without a second pod', one, [old()], false],
   ])('%s', (_, set, pods, expected) => expect(isSurging(set, pods, NOW)).toBe(expected));
 
   it.each<[string, KubeObject, KubeObject[], boolean]>([
-    ['not while the first one has not restarted', surging(60), [old(), second()], false],
-    ['not while the second one starts', surging(60), [old(), second({ ready: false })], false],
-    ['when the second one fails', surging(60), [old(), second(failing)], true],
-    ['when it has one pod again', one, [first()], true],
-  ])('get their turn %s', (_, set, pods, expected) => {
+    ['keep waiting for their turn until the first pod has restarted', surging(60), [old(), second()], false],
+    ['keep waiting for their turn while the second pod starts', surging(60), [old(), second({ ready: false })], false],
+    ['get their turn when the second pod fails', surging(60), [old(), second(failing)], true],
+    ['get their turn when the second pod has been removed', one, [first()], true],
+  ])('%s', (_, set, pods, expected) => {
     expect(turnIsOver(observe({ statefulSet: set, pods }), undefined)).toBe(expected);
   });
 });

@@ -13,9 +13,9 @@ export { failedImages } from './failed-images.ts';
 export type Rollout =
   | { readonly kind: 'none' }
   | { readonly kind: 'underway' }
-  /** A second pod is to come, and to serve while this one restarts. */
+  /** Add a temporary second pod to serve during the restart. */
   | { readonly kind: 'surge'; readonly message: string }
-  /** The second pod is to go. */
+  /** Remove the second pod. */
   | { readonly kind: 'settle'; readonly message: string }
   | Restart
   /** `forNodes`: the restart goes ahead as soon as the nodes that use this Tessera have stopped. */
@@ -25,19 +25,22 @@ export interface Restart {
   readonly kind: 'restart';
   readonly pod: KubeObject;
   readonly why: string;
-  /** The second pod found no place and is to go before. */
+  /** Whether the second pod could not be scheduled and must be removed first. */
   readonly alone?: boolean;
-  /** Stops at the same time, since neither may serve beside what is new. */
+  /** The other replica, if it must stop at the same time because neither may serve beside new pods. */
   readonly twin?: KubeObject | undefined;
-  /** Nobody's turn is waited for: what is new has started beside it. */
+  /** Whether to restart without waiting for a turn, because an incompatible new pod has already started. */
   readonly atOnce?: boolean;
 }
 
 /**
- * Whether an outdated pod may be restarted now: at any time when it does not serve, else while its twin serves and no other manager
- * of the consortium restarts; but not into an image with which another manager did not come up. A single pod gets a twin for that time. Where old and new
- * ones cannot read the same payloads, all old ones stop first.
- * @param outagePlanned its nodes are being stopped, so it neither yields its turn nor tries a second pod again
+ * Decides the next rollout step.
+ *
+ * An outdated pod that is not Ready restarts at any time. A serving pod restarts only while its other replica serves
+ * and no other Tessera is restarting, and a single pod gets a temporary second pod for that. No pod restarts into an
+ * image that failed on another Tessera. If old and new pods cannot read the same payloads, all old pods stop first.
+ * @param outagePlanned whether its nodes are being stopped. If so, it keeps its turn and does not try a second pod
+ * again.
  */
 export function rollout(
   observation: Pick<TesseraObservation, 'pods' | 'statefulSet' | 'restartingElsewhere' | 'failedImages' | 'now'>,
@@ -84,15 +87,16 @@ function surge(pod: KubeObject, statefulSet: KubeObject): Rollout {
 }
 
 /**
- * Whether nobody serves the manager's nodes until its pod is back, so that it waits for one that is away itself. It does not where a second pod found no place: that one
- * would go on to look for one, and take the node's.
+ * Whether the restart leaves no serving pod, so that it must wait for a node that is itself restarting. False if the
+ * second pod could not be scheduled: during a wait, that pod would take the Kubernetes node that the restarting node
+ * needs.
  */
 export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonly KubeObject[]): boolean {
   const serving = pods.filter(podIsReady);
   return !alone && !atOnce && serving.length > 0 && serving.every((one) => one === pod || one === twin);
 }
 
-/** What the event says of a step; undefined for none. */
+/** Returns the event message for a rollout step, or undefined if no step was taken. */
 export function stepTaken(decision: Rollout): string | undefined {
   if (decision.kind === 'restart') {
     const { pod, twin, why } = decision;
@@ -113,17 +117,19 @@ interface Revision {
 }
 
 /**
- * How long a second pod may look for a machine. Not long: where each machine has one pod of the consortium, it would take the place of the next
- * one that restarts.
+ * Time for a second pod to be scheduled. It is short because, with one consortium pod per Kubernetes node, a pending
+ * pod would take the place of the next pod that restarts.
  */
 const PLACE_MS = 20_000;
-/** After that it had a place and lost it, or no operator ran: it may look anew. */
+/**
+ * A second pod still unscheduled after this long has lost its place, or the operator was down. It gets another attempt.
+ */
 const PLACE_LOST_MS = 60_000;
 
 /**
- * The next step of a restart with a second pod. All of it follows from what is there, so that another process of the operator goes on with it; others
- * wait meanwhile (isSurging), so of them only the lock is asked.
- * @param age of the second pod, ms
+ * Decides the next step of a restart with a second pod. It depends only on cluster state, so a new operator process can
+ * continue. Other Tesseras wait meanwhile (see `isSurging`), so only the lock is checked.
+ * @param age milliseconds since the second pod was requested
  */
 function surging(
   statefulSet: KubeObject,
@@ -136,13 +142,13 @@ function surging(
   const second = revisions.find((one) => !isFirst(one));
   const settle = (why: string): Rollout => ({ kind: 'settle', message: `Removing the second pod. ${why}.` });
   const isApart = (one: Revision) => mayServeBeside(one.pod, statefulSet.spec?.template) === false;
-  // Also while the first one is away: it comes back with what is new.
+  // This applies even while the first pod is missing, because it returns with the new template.
   if (second && isApart(second)) return settle(APART);
   if (!first) return { kind: 'underway' };
   const { pod, revision, ready } = first;
   if (ready && isApart(first)) return settle(APART);
   if (ready && revision === 'current') return settle(`Pod ${pod.metadata.name} is updated and serving`);
-  // Another manager may have its turn.
+  // Removing the outdated second pod also lets another Tessera take its turn.
   if (ready && second?.revision === 'outdated') return settle('Its pod template is outdated');
   if (revision === 'current') return { kind: 'underway' };
   if (!ready) return restart(pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
@@ -158,8 +164,8 @@ function surging(
 }
 
 /**
- * Whether another manager is between two steps of a restart with a second pod, so that ours waits although all of its pods serve. The next step takes
- * it a moment; who does not take it is not waited for.
+ * Whether a Tessera is between two steps of a restart with a second pod. Other Tesseras then wait although all its pods
+ * serve, unless the next step is overdue.
  */
 export function isSurging(statefulSet: KubeObject | undefined, pods: readonly KubeObject[], now: Date): boolean {
   const since = surgeSince(statefulSet);
@@ -168,7 +174,10 @@ export function isSurging(statefulSet: KubeObject | undefined, pods: readonly Ku
   return now.getTime() - last <= PATIENCE_MS;
 }
 
-/** Whether a manager's turn is over, see restartIsOver; with a second pod that fails it is, too: the first one serves on. */
+/**
+ * Whether a Tessera's restart turn is over (see `restartIsOver`). A failing second pod also ends it, because the first
+ * pod keeps serving.
+ */
 export function turnIsOver(
   { tessera, statefulSet, pods, now }: Pick<TesseraObservation, 'tessera' | 'statefulSet' | 'pods' | 'now'>,
   deleted: string | undefined,
@@ -179,9 +188,10 @@ export function turnIsOver(
 }
 
 /**
- * Whether others may restart after a manager: its pods are there again without the one that was deleted, and each serves, or fails for a reason that
- * no waiting mends. An unschedulable pod is waited for, up to five minutes: a new Kubernetes node may be on its way.
- * @param deleted uid of that pod
+ * Whether other Tesseras may restart: the deleted pod has been replaced, and each pod is Ready or has failed in a way
+ * that waiting does not fix. An unschedulable pod is awaited for up to five minutes, because a new Kubernetes node may
+ * be starting.
+ * @param deleted UID of the deleted pod
  */
 export function restartIsOver(
   pods: readonly KubeObject[],
@@ -203,7 +213,7 @@ const restart = (pod: KubeObject, statefulSet: KubeObject, why: string): Restart
   why: `${changed(pod, statefulSet).join(', ')}. ${why}`,
 });
 
-/** What is new for a pod, for the event that tells of its restart. Tessera reads all of it at its start only. */
+/** Lists the changes that cause a pod's restart, for the event. Tessera reads all of these only at startup. */
 function changed(pod: KubeObject, statefulSet: KubeObject): string[] {
   const template = statefulSet.spec?.template;
   const differs = (get: (of: KubeObject | undefined) => unknown) =>
@@ -220,7 +230,7 @@ function changed(pod: KubeObject, statefulSet: KubeObject): string[] {
   return news.length > 0 ? news : ['a new pod template'];
 }
 
-/** Secret with what a pod, or a template, reads at its start. */
+/** Returns the name of the configuration Secret that a pod or template mounts. */
 export function configurationOf(of: KubeObject | undefined): string | undefined {
   const volumes = (of?.spec?.volumes ?? []) as { name: string; secret?: { secretName?: string } }[];
   return volumes.find(({ name }) => name === 'config')?.secret?.secretName;

@@ -1,4 +1,7 @@
-/** Sealed keys and their rotation, against a real API server. The signer's status is written by the test; its private key stays here. */
+/**
+ * Tests sealed keys and their rotation against a real API server. The test writes the signer's status and holds its
+ * private sealing key.
+ */
 import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
@@ -55,7 +58,7 @@ const annotate = (value: string) =>
     { metadata: { annotations: { 'quorum-operator.io/rotate-key': value } } },
   );
 
-/** What the signer would do. */
+/** Unseals a key as the signer would. */
 function opened(secret: KubeObject, name: string): { key: Buffer; sealed: SealedKey } {
   const sealed = JSON.parse(secretText(secret, `${name}.json`)!) as SealedKey;
   const padding = constants.RSA_PKCS1_OAEP_PADDING;
@@ -78,7 +81,7 @@ afterAll(async () => {
 });
 
 describe('a sealed key', () => {
-  it('waits for its signer, and says for which', async () => {
+  it('waits for its signer and names it', async () => {
     const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
     await client.create(
       TESSERANODES,
@@ -91,7 +94,7 @@ describe('a sealed key', () => {
     expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
   });
 
-  it('is made as soon as the signer can seal, and is nowhere but in an immutable Secret that nobody owns, as ciphertext', async () => {
+  it('is generated once the signer can seal, and exists only as ciphertext in an immutable, unowned Secret', async () => {
     const service = {
       label: 'service',
       serial: '1',
@@ -112,8 +115,8 @@ describe('a sealed key', () => {
     const { key, sealed } = opened(secret, 'default');
     expect(sealed).toMatchObject({ organization: 'alpha', tesseraNode: 'vault', name: 'default' });
     await exists(STATEFULSETS, 'vault');
-    await eventually(async () => (await statusOf())?.keys?.length === 1, 'status tells the key');
-    // Whatever the operator wrote: the key itself is in none of it.
+    await eventually(async () => (await statusOf())?.keys?.length === 1, 'the status lists the key');
+    // No object that the operator wrote contains the plaintext key.
     const [one, two] = [key.toString('base64'), key.toString('hex')];
     for (const type of [SECRETS, STATEFULSETS, NETWORKPOLICIES, TESSERANODES, EVENTS]) {
       const { items } = await client.list(type, { namespace });
@@ -127,7 +130,7 @@ describe('a sealed key', () => {
     }
   });
 
-  it('comes to Tessera by the init container, and the pod is admitted under Pod Security restricted', async () => {
+  it('is loaded by the keys container, in a pod that Pod Security restricted admits', async () => {
     const statefulSet = await exists(STATEFULSETS, 'vault');
     const { initContainers } = statefulSet.spec.template.spec;
     expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['keys', 'companion']);
@@ -139,8 +142,8 @@ describe('a sealed key', () => {
   });
 });
 
-describe('rotation', () => {
-  it('makes the next key once a request, uses it first, and keeps the one of before', async () => {
+describe('rotation of a sealed key', () => {
+  it('generates the next key on request, lists it first, and keeps the previous key', async () => {
     const before = (await statusOf())!.publicKeys![0]!;
     const config = await configName();
     await annotate('first');
@@ -149,7 +152,7 @@ describe('rotation', () => {
     const { publicKeys, keys } = await eventually(async () => {
       const status = await statusOf();
       return status?.publicKeys?.length === 2 ? status : undefined;
-    }, 'status tells both keys');
+    }, 'the status lists both keys');
     expect(publicKeys).toEqual([sealed.publicKey, before]);
     expect(keys).toMatchObject([
       { name: 'default-g2', current: true, source: 'hsmSealed', createdAt: expect.any(String) },
@@ -160,17 +163,17 @@ describe('rotation', () => {
     expect(items.some(({ reason }) => reason === 'KeyRotated')).toBe(true);
   });
 
-  it('asked for again by the same value makes nothing, by another the next', async () => {
+  it('generates one key per annotation value, even after an operator restart', async () => {
     await operator.stop();
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
     await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
     await annotate('second');
     await exists(SECRETS, 'vault-default-sealed-g3');
-    await eventually(async () => (await statusOf())?.keys?.length === 3, 'status tells three keys');
+    await eventually(async () => (await statusOf())?.keys?.length === 3, 'the status lists three keys');
     expect(await get(SECRETS, 'vault-default-sealed-g4')).toBeUndefined();
   });
 
-  it('a key that is deleted is told as lost, and not made anew', async () => {
+  it('reports a deleted key as lost, and neither regenerates nor rotates it until it is restored', async () => {
     const secret = (await get(SECRETS, 'vault-default-sealed'))!;
     await client.delete(SECRETS, { namespace, name: secret.metadata.name });
     expect((await becomes('KeyLost')).message).toContain('vault-default-sealed');

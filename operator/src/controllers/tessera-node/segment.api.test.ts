@@ -75,8 +75,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('a namespace for transaction managers', () => {
-  it('is made with labels, rights and bounds, and without the key of the authority', async () => {
+describe('a dedicated Tessera namespace', () => {
+  it("is created with labels, RBAC, policies and quotas, but without the CA's key", async () => {
     await exists(CONFIGMAPS, `${consortium}-members`);
     expect((await client.get(NAMESPACES, { name: segment }))?.metadata.labels).toMatchObject({
       [labels.consortium]: consortium,
@@ -99,14 +99,14 @@ describe('a namespace for transaction managers', () => {
     expect(await client.get(NAMESPACES, { name: `${consortium}-bravo-tessera` })).toBeUndefined();
   });
 
-  it('that is edited is put back', async () => {
+  it('gets a deleted NetworkPolicy back', async () => {
     await client.delete(NETWORKPOLICIES, { namespace: segment, name: 'default-deny' });
     await exists(NETWORKPOLICIES, 'default-deny');
   });
 });
 
-describe('a TesseraNode in it', () => {
-  it('has pod, Service, policy, keys and a certificate by the organization’s authority there', async () => {
+describe('a TesseraNode in a dedicated namespace', () => {
+  it("has its workload and keys there, and a certificate from the organization's CA", async () => {
     await client.create(TESSERANODES, manager('box', segment, 'Namespace'));
     const statefulSet = await exists(STATEFULSETS, 'box');
     await Promise.all([
@@ -126,7 +126,7 @@ describe('a TesseraNode in it', () => {
     expect(await get(STATEFULSETS, 'box', home)).toBeUndefined();
   });
 
-  it('is in the member directory by its address there, in every namespace', async () => {
+  it('is listed with its URL in the member directory of every namespace', async () => {
     const url = `https://box.${segment}.svc.cluster.local:9000/`;
     for (const namespace of [home, segment, `${consortium}-bravo`])
       await eventually(async () => {
@@ -135,7 +135,7 @@ describe('a TesseraNode in it', () => {
       }, `the directory in ${namespace} lists it`);
   });
 
-  it('is the transaction manager of a node in the organization’s namespace', async () => {
+  it("can be used by a node in the organization's namespace", async () => {
     const tesseraRef = { name: 'box', namespace: segment };
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'mem', { role: 'Member', tesseraRef }));
     const ptm = await exists(SECRETS, 'mem-ptm-tls', home);
@@ -148,11 +148,11 @@ describe('a TesseraNode in it', () => {
     const into = (await get(NETWORKPOLICIES, 'box'))!.spec.ingress;
     const q2t = into.find((rule: { ports: { port: number }[] }) => rule.ports[0]?.port === 9101);
     expect(q2t.from[0].namespaceSelector.matchLabels).toEqual({ 'kubernetes.io/metadata.name': home });
-    // Until it is Ready, the node is told to wait for it, and not that it is not there.
+    // The node reports the Tessera as not Ready, not as missing.
     expect((await becomes(QUORUMNODES, 'mem', 'TesseraNotReady', home)).message).toContain('TesseraNode box');
   });
 
-  it('is no transaction manager of another organization’s node', async () => {
+  it("cannot be used by another organization's node", async () => {
     const node = testMember(consortium, 'QuorumNode', 'thief', {
       organization: 'bravo',
       role: 'Member',
@@ -164,8 +164,8 @@ describe('a TesseraNode in it', () => {
     expect(await get(SECRETS, 'thief-ptm-tls', `${consortium}-bravo`)).toBeUndefined();
   });
 
-  it('keeps its name for itself in the organization', async () => {
-    // Who was there before is told by the second in which each was made.
+  it('blocks a later TesseraNode of the same name in the organization', async () => {
+    // creationTimestamp, which decides which is older, has a resolution of one second.
     const made = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
     await eventually(() => Date.now() - made > 1_000, 'a second later');
     await client.create(TESSERANODES, manager('box', home, 'Shared'));
@@ -174,13 +174,13 @@ describe('a TesseraNode in it', () => {
     await client.delete(TESSERANODES, { namespace: home, name: 'box' });
   });
 
-  it('says where it belongs when segment and namespace do not agree', async () => {
+  it('names the correct namespace when spec.segment does not match', async () => {
     await client.create(TESSERANODES, manager('stray', segment, 'Shared'));
     expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home}.`);
   });
 });
 
-it('of an organization that declares none is not made', async () => {
+it('a TesseraNode stalls in a dedicated namespace that the Consortium does not declare', async () => {
   const namespace = `${consortium}-bravo-tessera`;
   const held = { [labels.consortium]: consortium, [labels.organization]: 'bravo' };
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });

@@ -3,11 +3,11 @@ import { quotable } from '../../domain/workload/log-error.ts';
 import { START_SECONDS } from './build/containers.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** Why Tessera does not get on in a pod, in its own words. */
+/** A Tessera startup failure, with the error from its log. */
 export interface StartFailure {
   readonly pod: string;
   readonly words: string;
-  /** It speaks of its database; else of its configuration, a vault, or something that is not known. */
+  /** Whether the error concerns the database, as opposed to the configuration, a vault or an unknown cause. */
   readonly ofDatabase: boolean;
 }
 
@@ -25,16 +25,19 @@ interface ContainerStatus {
   readonly lastState?: { readonly terminated?: Ended };
 }
 
-/** From there on a shell counts signals: whoever was stopped does not say why. */
+/** Exit codes from this value up mean a signal, after which the log does not explain the exit. */
 const SIGNALS = 128;
-/** What a start that hung has at most to stop in. */
+/** Longest time that a hung Tessera takes to stop after its startup probe fails. */
 const STOP_SECONDS = 90;
 /** A frame of a Java stack trace. */
 const FRAME = /^\s*(at |\.\.\. \d+ (more|common))/;
 const TELLING = /error|exception|fatal|cause/i;
 const OF_DATABASE = /jdbc|sql|database|hikari|datasource|initialize pool|password authentication/i;
 
-/** Of the first pod whose Tessera ended by itself, or hung at its start, and is not Ready since. */
+/**
+ * Returns the failure of the first pod whose Tessera exited on its own or hung at startup, and has not become Ready
+ * since.
+ */
 export function startFailure({
   tessera,
   pods,
@@ -53,27 +56,29 @@ export function startFailure({
 }
 
 /**
- * Whether it was stopped since it did not come up in time, and says why: Azure's client, for one, tries for many minutes to reach a login that a
- * policy keeps it from, and writes each failure into the log.
+ * Whether Tessera was killed by the startup probe and logged an error. For example, Azure's client retries for many
+ * minutes when a NetworkPolicy blocks its login, and logs each failure.
  */
 function hung({ message = '', startedAt = '', finishedAt = '' }: Ended): boolean {
   const seconds = (Date.parse(finishedAt) - Date.parse(startedAt)) / 1000;
   return seconds >= START_SECONDS && seconds <= START_SECONDS + STOP_SECONDS && TELLING.test(message);
 }
 
-/** The kubelet gives the end of its log: of that the last line that tells of a fault, without time and logger before it. */
+/**
+ * Extracts the last error line from the log tail that the kubelet provides, without its timestamp, thread and level.
+ */
 function lastWords(log: string): string | undefined {
   const lines = log.split('\n').filter((line) => line.trim() !== '' && !FRAME.test(line));
   const line = lines.findLast((one) => TELLING.test(one)) ?? lines.at(-1);
   return line && quotable(line.replace(/^[-\d:.,TZ ]+\[[^\]]*\] (ERROR|WARN|INFO) +/, ''));
 }
 
-/** What is said of a vault repeats its host and paths, and those may be called after a database. */
+/** Removes vault hosts and paths from an error, because they may contain words that suggest a database. */
 function withoutNames(words: string, vaults: readonly VaultKey[]): string {
   const names = vaults.flatMap((vault) => {
     const declared = Object.values(vault.hashicorp ?? vault.azure ?? vault.aws ?? {});
     return [new URL(vaultPlace(vault).url).hostname, ...declared.filter((value) => typeof value === 'string')];
   });
-  // The longest first: one may be a part of another.
+  // Remove the longest first, because one name may contain another.
   return names.sort((a, b) => b.length - a.length).reduce((rest, name) => rest.replaceAll(name, ''), words);
 }

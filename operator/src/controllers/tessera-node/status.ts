@@ -40,7 +40,7 @@ import { startFailure } from './start-failure.ts';
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
 const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
 
-/** How it stands with the transaction manager, in the terms of kstatus. */
+/** Computes the kstatus verdict of a TesseraNode. */
 export function verdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
   const result = healthVerdict(observation, findings, rollout);
   const eviction = drain(observation);
@@ -68,7 +68,10 @@ function dnsOf(observation: TesseraObservation): DnsCondition[] {
   return dnsCondition(observation.tessera.status?.conditions, reports, observation.pods);
 }
 
-/** Only a successful write ends it: a sidecar that does not answer is no sign of recovery. */
+/**
+ * Reports a database that rejects writes. Only a successful write clears it: a sidecar that does not respond is no sign
+ * of recovery.
+ */
 function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
   const { tessera, database } = observation;
   const states = answers(observation).map(({ status }) => status.database.state);
@@ -83,7 +86,7 @@ function notWritable(observation: TesseraObservation, restart: Verdict | undefin
   return failing(reasons.DatabaseNotWritable, restart ? `${message} ${restart.message}` : message);
 }
 
-/** What is the matter with the pods: of two, each is to serve. */
+/** Returns the first problem with the pods. With two replicas, both must serve. */
 function podVerdict(observation: TesseraObservation): Verdict | undefined {
   const { tessera, pods } = observation;
   if (pods.length === 0) return progressing(reasons.PodStarting, `Pod ${tessera.metadata.name}-0 is being created.`);
@@ -91,7 +94,7 @@ function podVerdict(observation: TesseraObservation): Verdict | undefined {
     const { name, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp) return progressing(reasons.RolloutUnderway, `Pod ${name} is stopping.`);
     const trouble = podTrouble(pod);
-    // Of a second pod for the time of a restart it is no fault: without it the restart takes place all the same.
+    // An unschedulable temporary second pod is not a failure: the restart proceeds without it.
     if (trouble?.kind === 'unschedulable' && pod !== pods[0] && surgeSince(observation.statefulSet))
       return progressing(
         reasons.RolloutUnderway,
@@ -116,7 +119,10 @@ function crashIn(observation: TesseraObservation, pod: KubeObject): Crash | unde
   return crashOf(pod, answered ? { companion: true } : {});
 }
 
-/** The conditions on keys and database quote the error of a failed start, and add what it does not name. */
+/**
+ * Explains a failing container. Prefers the message of the key or database condition, which quotes the startup error
+ * and adds context.
+ */
 function troubleOf(
   observation: TesseraObservation,
   pod: KubeObject,
@@ -161,7 +167,7 @@ function peerCount(observation: TesseraObservation): number | undefined {
   return observation.directory && peersOf(observation.directory, frameOf(observation)).length;
 }
 
-/** The whole status. Keys that were known once stay, so that the loss of a key shows. */
+/** Builds the status. Recorded keys are kept, so that a lost key can be detected. */
 export function status(observation: TesseraObservation, result: Verdict, now: Date): TesseraNodeStatus {
   const { tessera, pods } = observation;
   const previous = tessera.status;
@@ -192,7 +198,7 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
   } as TesseraNodeStatus;
 }
 
-/** While its address outside is not known, the one of before goes on. */
+/** Keeps the previous URL while the external address is unknown. */
 function urlOf(observation: TesseraObservation): string | undefined {
   const { kind } = externalEndpoint(observation);
   return kind === 'known' || kind === 'none' ? peerUrl(frameOf(observation)) : observation.tessera.status?.url;
@@ -200,14 +206,14 @@ function urlOf(observation: TesseraObservation): string | undefined {
 
 function keyFields(observation: TesseraObservation): Pick<TesseraNodeStatus, 'publicKeys' | 'keys'> {
   const previous = observation.tessera.status;
-  // The pod runs on with what it had, and what is not told any more would not be missed at the next look.
+  // Keep removed keys in the status. The pod still uses them, and the next reconcile must detect the removal too.
   if (removedKeys(observation).length > 0) return { publicKeys: previous?.publicKeys, keys: previous?.keys };
   const { current, decrypting } = keysInUse(observation);
-  // What a key is stays as it was told first: a Secret that holds another one is found out by that.
+  // Keep the first recorded public key, so that a Secret holding a different key is detected.
   const asTold = (key: KeyInUse) => ({ ...key, publicKey: lastingKey(observation, key) ?? key.publicKey });
   const read = new Map([...current, ...decrypting].map((key) => [key.name, key]));
   const told = [...current, ...decrypting].map((key) => keyStatus(asTold(key), current.includes(key)));
-  // One whose Secret is lost is in use for as long as its pod runs; one that was given up is not.
+  // A key whose Secret is lost stays current while its pod runs. A forgotten key does not.
   const isInUse = (name: string) => {
     const { lineage } = generationOf(name);
     const isListed = observation.tessera.spec.keys.some((entry) => entry.name === lineage);
@@ -233,7 +239,7 @@ function keyStatus({ name, publicKey, source, secretName, createdAt }: KeyInUse,
   };
 }
 
-/** What the companions say; what they said before stays while nobody answers. */
+/** Builds the status fields that the sidecars report. Previous values are kept while no sidecar responds. */
 function observedFields(observation: TesseraObservation): Partial<TesseraNodeStatus> {
   const previous = observation.tessera.status;
   const all = answers(observation);
@@ -270,14 +276,17 @@ function databaseStatus(observation: TesseraObservation): TesseraNodeStatus['dat
   };
 }
 
-/** Of two pods the one that may leave a dump, if there is one. While Tessera starts, its process is another. */
+/**
+ * Reports a pod that can leave a dump, if there is one. Prefers running pods, because during startup the process is not
+ * yet the JVM.
+ */
 function jvmOfAll(all: readonly TesseraStatus[]): TesseraNodeStatus['jvm'] {
   const running = all.filter(({ reachable }) => reachable);
   const told = (running.length > 0 ? running : all).map(({ jvm }) => jvmStatus(jvm));
   return told.find((jvm) => !jvm.dumpsOff) ?? told[0];
 }
 
-/** A process that is no JVM has no heap dumps to turn off; what of it is shown is the kernel's part alone. */
+/** Summarizes the dump settings. For a process that is not a JVM, only the kernel settings are meaningful. */
 function jvmStatus(jvm: TesseraStatus['jvm']): NonNullable<TesseraNodeStatus['jvm']> {
   const { runtime, coreLimitZero, coreFilterZero, heapDumpOnOutOfMemory, coreDumpOnCrash, attachDisabled, perfData } =
     jvm;
@@ -296,7 +305,7 @@ function jvmStatus(jvm: TesseraStatus['jvm']): NonNullable<TesseraNodeStatus['jv
   };
 }
 
-/** Those that say something: nothing while nobody could look yet, since the namespace is not prepared. */
+/** Returns the conditions to set. Until the namespace is prepared, only the certificate condition can be known. */
 function conditionsOf(observation: TesseraObservation, now: Date) {
   if (observation.database.kind === 'unread') return certificateCondition(observation, now);
   return [
@@ -309,7 +318,7 @@ function conditionsOf(observation: TesseraObservation, now: Date) {
   ];
 }
 
-/** Its certificates, and the authority that issues those of its nodes. */
+/** Returns the TesseraNode's certificates and its nodes' CA. */
 function issuedTo(observation: TesseraObservation): EnsuredCertificate[] | undefined {
   return observation.certificates && [...observation.certificates, ...nodesAuthorityCertificate(observation)];
 }
