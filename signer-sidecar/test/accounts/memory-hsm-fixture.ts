@@ -2,19 +2,19 @@ import { computeAddress, SigningKey } from 'ethers';
 import type { HsmClient } from '../../src/adapters/hsm/types.ts';
 import type { Account } from '../../src/domain/accounts/accounts.ts';
 
-/** The audit log signs nothing by the clock: for tests that count signatures. */
+/** Disables scheduled audit checkpoints, for tests that count signatures. */
 export const noCheckpoints = { firstEntries: 1e9, everyEntries: 1e9, everySeconds: 1e9, lookMs: 1e6 };
 
-/** A test double of the HSM: one key in memory. For tests of nonces and crashes, where the HSM is not what is tested. */
+/** An HSM test double with one in-memory key, for tests of nonces and crashes. */
 export class MemoryHsm implements HsmClient {
   readonly account: Account;
   readonly #key: SigningKey;
-  /** Signatures made. */
+  /** Number of signatures so far. */
   signed = 0;
-  /** When set, signing waits for it first; it may throw. */
+  /** If set, awaited before each signature. It may throw. */
   before: ((digest: Uint8Array) => Promise<void>) | undefined;
 
-  /** @param seed any number; the same number is the same key */
+  /** @param seed determines the key */
   constructor(seed: number) {
     this.#key = new SigningKey(`0x${(BigInt(seed) + 1n).toString(16).padStart(64, '5')}`);
     this.account = { name: 'default', address: computeAddress(this.#key).toLowerCase(), keyId: '01' };

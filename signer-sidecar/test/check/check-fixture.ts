@@ -22,11 +22,11 @@ function faultyModule(): Promise<string> {
 export interface DeviceOptions {
   readonly fault?: string;
   readonly pins?: Partial<Record<keyof typeof PINS, string>>;
-  /** The signer has generated no keys yet. */
+  /** Whether the signer has generated no keys yet. */
   readonly newSigner?: boolean;
-  /** Both PINs log in to the account token. */
+  /** Whether both PINs log in to the account token. */
   readonly oneToken?: boolean;
-  /** Only the account PIN is granted, which saves a process. */
+  /** Grants only the account PIN, which saves a process. */
   readonly accountOnly?: boolean;
 }
 
@@ -38,7 +38,7 @@ export interface Device {
   objects(): string[];
 }
 
-/** A fresh copy of the tokens, and the configuration that checks it. */
+/** Creates a fresh copy of the tokens, and the configuration that checks it. */
 export async function deviceOf(
   { record, options, directory: parent }: TestToken,
   given: DeviceOptions = {},

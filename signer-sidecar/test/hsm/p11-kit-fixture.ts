@@ -28,9 +28,9 @@ export class P11KitServer {
     const tokens = labels.map((label) => `pkcs11:token=${encodeURIComponent(label)}`);
     const args = ['--foreground', '--provider', SOFTHSM_MODULE, '--name', socket, ...tokens];
     const env = { SOFTHSM2_CONF: softHsmConfig };
-    // Its own process group: it starts a process for each client, and `stop` ends those too.
+    // Use a process group, because the server forks a process per client and `stop` must kill those too.
     const child = spawn(SERVER, args, { env, detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
-    // It prints its address once it listens.
+    // The server prints its address once it listens.
     await new Promise((resolve, reject) => {
       child.stdout.once('data', resolve);
       child.once('error', reject).once('exit', (code) => reject(new Error(`p11-kit server exited with ${code}`)));
@@ -38,7 +38,7 @@ export class P11KitServer {
     return new P11KitServer(socket, child);
   }
 
-  /** What a process needs to reach this server through the client module. */
+  /** The environment with which the client module reaches this server. */
   get environment(): Record<string, string> {
     return { P11_KIT_SERVER_ADDRESS: `unix:path=${this.#socket}` };
   }

@@ -1,4 +1,4 @@
-/** A network HSM for tests and benchmarks: the stand-in module (module.c) and the folder that is its device. */
+/** A network HSM for tests and benchmarks: the stand-in module (module.c) and the folder that holds its state. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -8,35 +8,35 @@ import { ensureBuilt } from '@quorum-operator/common/test/programs/build.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import type { HsmOptions } from '../../src/adapters/hsm/types.ts';
 
-/** As the device's clock and faults are set; see control_read in module.c. Absent is 0. */
+/** The device's latency and fault settings. See control_read in module.c. The default of each is 0. */
 export interface NetworkHsmControl {
-  /** How long a signature takes, microseconds. */
+  /** Duration of a signature, in microseconds. */
   readonly latency_us?: number;
-  /** Each so manieth signature takes `hang_ms` and fails then. */
+  /** Every nth signature hangs for `hang_ms` and then fails. */
   readonly hang_every?: number;
   readonly hang_ms?: number;
-  /** Another number: the device was restarted; sessions and login are gone. */
+  /** Changing this value simulates a device restart, which drops all sessions and the login. */
   readonly restart?: number;
-  /** Another number: sessions are gone, the login is not. */
+  /** Changing this value drops all sessions but keeps the login. */
   readonly drop_sessions?: number;
-  /** 1: the token is not there. */
+  /** 1: the token is removed. */
   readonly removed?: number;
-  /** What C_Sign returns (CKR_*), when not 0. */
+  /** If not 0, the CKR_* result of C_Sign. */
   readonly fail_sign?: number;
-  /** Each so manieth signature is over another digest. */
+  /** Every nth signature is over the wrong digest. */
   readonly wrong_digest_every?: number;
   readonly max_sessions?: number;
   /** 1: CKA_EC_POINT is the bare point. */
   readonly raw_point?: number;
-  /** 1: CKA_MODIFIABLE and CKA_DERIVE are not known. */
+  /** 1: CKA_MODIFIABLE and CKA_DERIVE are unsupported. */
   readonly plain_templates?: number;
-  /** 1: `signed()` tells from now on. */
+  /** 1: records digests for `signed()`. */
   readonly note_digests?: number;
   /** 1: `log()` gains `search SERIAL` for each search, and `touch ID` for each use of a key object. */
   readonly note_keys?: number;
   /** Duration of a search, in microseconds. */
   readonly search_us?: number;
-  /** Delay between counting a login attempt and answering it. */
+  /** Delay between counting a login attempt and responding to it. */
   readonly login_ms?: number;
   /** 1: the token reports wrong PINs (CKF_USER_PIN_COUNT_LOW, FINAL_TRY and LOCKED). */
   readonly pin_flags?: number;
@@ -45,8 +45,8 @@ export interface NetworkHsmControl {
   /** 1: every user of a token sees and uses all its keys, as in one YubiHSM domain. Otherwise only the keys that they created. */
   readonly shared_keys?: number;
   /**
-   * 1: like Yubico's module, it loads CKA_IDs at the first login after C_Initialize only. An existing key that this login did not see
-   * reports a two-byte id.
+   * 1: like Yubico's module, loads CKA_IDs only at the first login after C_Initialize. An existing key that this login
+   * did not see reports a two-byte id.
    */
   readonly id_cache?: number;
   /** 1: secp256k1 is not supported. */
@@ -65,13 +65,13 @@ const FLAGS = [
   '-fPIC',
   '-fvisibility=hidden',
 ];
-/** As the npm package secp256k1 builds the library whose sources it brings. */
+/** The defines with which the npm package secp256k1 builds its bundled library. */
 const CURVE = ['ECMULT_GEN_PREC_BITS=4', 'ECMULT_WINDOW_SIZE=15', 'USE_ENDOMORPHISM=1', 'USE_NUM_NONE=1'].concat(
   ['USE_FIELD_INV_BUILTIN=1', 'USE_SCALAR_INV_BUILTIN=1', 'HAVE___INT128=1', 'USE_FIELD_5X52=1', 'USE_SCALAR_4X64=1'],
   process.arch === 'x64' ? ['USE_ASM_X86_64=1'] : [],
 );
 
-/** Path of the module; built once, by gcc. */
+/** Builds the module once with gcc and returns its path. */
 function ensureNetworkHsmModule(log: (line: string) => void = () => {}): Promise<string> {
   return ensureBuilt('network-hsm', import.meta.dirname, ['module.c'], log, async (target) => {
     const resolve = createRequire(import.meta.url).resolve;
@@ -90,7 +90,7 @@ export interface NetworkToken {
   readonly pin: string;
 }
 
-/** One device with its tokens; several processes can use it at once. */
+/** A stand-in device with its tokens. Several processes can use it concurrently. */
 export class NetworkHsm {
   readonly modulePath: string;
   readonly directory: string;
@@ -102,7 +102,7 @@ export class NetworkHsm {
     this.directory = directory;
   }
 
-  /** A device with these tokens, which have no keys yet. Entries with the same serial are users of one token (at most four). */
+  /** Creates a device with these empty tokens. Entries with the same serial are users of one token (at most four). */
   static async create(tokens: readonly NetworkToken[], control: NetworkHsmControl = {}): Promise<NetworkHsm> {
     const modulePath = await ensureNetworkHsmModule();
     const hsm = new NetworkHsm(modulePath, mkdtempSync(join(tmpdir(), 'quorum-network-hsm-')));
@@ -116,7 +116,7 @@ export class NetworkHsm {
     return hsm;
   }
 
-  /** What a process needs in its environment to find the device. */
+  /** The environment with which a process finds the device. */
   get environment(): Record<string, string> {
     return { STAND_IN_HSM: this.directory };
   }
@@ -127,23 +127,23 @@ export class NetworkHsm {
     writeFileSync(join(this.directory, 'tokens', serial, 'keys', id), `${lines.join('\n')}\n`);
   }
 
-  /** A file with the PIN of a token's first user, as the HSM process reads it. */
+  /** Path of the file with the PIN of a token's first user. */
   pinFile(serial: string): string {
     return join(this.directory, `pin-${serial}`);
   }
 
-  /** Changes settings of the device; the others stay. Seen before the next call. */
+  /** Changes some of the device's settings. They take effect before the next call. */
   control(changes: NetworkHsmControl): void {
     this.#control = { ...this.#control, ...changes };
     const lines = Object.entries(this.#control).map(([name, value]) => `${name} ${value}\n`);
-    // another file in its place: a half-written one is never seen, and the time of its change is another
+    // Replace the file by renaming, so that the module never reads a partial file and sees a new change time.
     this.#written += 1;
     const file = join(this.directory, `control-${this.#written}`);
     writeFileSync(file, lines.join(''));
     renameSync(file, join(this.directory, 'control'));
   }
 
-  /** What happened at the tokens: `login SERIAL`, `refused SERIAL`, `logout SERIAL`, `generate SERIAL`. */
+  /** Returns the device's events: `login SERIAL`, `refused SERIAL`, `logout SERIAL`, `generate SERIAL`. */
   log(): string[] {
     try {
       return readFileSync(join(this.directory, 'log'), 'utf8').trim().split('\n');
@@ -152,7 +152,7 @@ export class NetworkHsm {
     }
   }
 
-  /** Digests of all signatures that the device has made, hex, in their order; see `note_digests`. */
+  /** Returns the hex digests of all signatures, in order. Requires `note_digests`. */
   signed(): string[] {
     return this.log().flatMap((line) => (line.startsWith('signed ') ? [line.slice('signed '.length)] : []));
   }

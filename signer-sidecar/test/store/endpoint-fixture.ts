@@ -1,9 +1,9 @@
-/** A TCP relay on loopback. It stands in for the host name of a managed database, which moves at a failover. For tests only. */
+/** A TCP relay on loopback. It stands in for a managed database's host name, which moves at a failover. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export class TestEndpoint {
-  /** Where new connections lead. Open ones stay where they are. */
+  /** The port for new connections. Open connections are unaffected. */
   target: number;
   readonly #links = new Set<[Socket, Socket]>();
   #silent: number | undefined;
@@ -34,7 +34,7 @@ export class TestEndpoint {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Nothing passes to or from the present target any more, and no connection is closed, as when a host loses power. */
+  /** Drops all traffic to and from the current target without closing connections, as when a host loses power. */
   silence(): void {
     this.#silent = this.target;
     for (const socket of [...this.#links].flat()) socket.unpipe().pause();

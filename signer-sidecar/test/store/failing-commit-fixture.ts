@@ -1,8 +1,8 @@
 import type { Store } from '../../src/adapters/store/store.ts';
 
 /**
- * From now on transactions that add to this table fail at COMMIT, when all else of them is done. For tests only.
- * @returns ends it
+ * Makes transactions that insert into this table fail at COMMIT.
+ * @returns a function that removes the fault
  */
 export async function failCommits(store: Store, table: string): Promise<() => Promise<void>> {
   await store.query(`CREATE FUNCTION no_commit() RETURNS trigger LANGUAGE plpgsql AS $$

@@ -1,4 +1,6 @@
-/** The distribution's PgBouncer in front of a test server. Only addresses, TLS, logins and the pool mode are set. For tests only. */
+/**
+ * Runs the distribution's PgBouncer in front of a test server. Only addresses, TLS, logins and the pool mode are set.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -15,7 +17,7 @@ export interface TestPgBouncer {
   stop(): Promise<void>;
 }
 
-/** @param settings of the section `[pgbouncer]`, such as `pool_mode` */
+/** @param settings entries for the `[pgbouncer]` section, such as `pool_mode` */
 export async function startPgBouncer(
   postgres: TestPostgres,
   { config, password }: PasswordLogin,

@@ -1,4 +1,4 @@
-/** A real Postgres server of the distribution, with TLS and client certificates, in a temporary folder. For tests only. */
+/** Runs the distribution's Postgres server in a temporary folder, with TLS and client certificates. */
 
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,7 +31,7 @@ export interface PasswordLogin {
   readonly password: string;
 }
 
-/** Folder of the newest server of the distribution, undefined when there is none. */
+/** Returns the bin folder of the newest installed server, if any. */
 export function postgresBinaries(): string | undefined {
   const base = '/usr/lib/postgresql';
   if (!existsSync(base)) return undefined;
@@ -39,7 +39,7 @@ export function postgresBinaries(): string | undefined {
   return versions.map((version) => join(base, version, 'bin')).find((folder) => existsSync(join(folder, 'initdb')));
 }
 
-/** Postgres does not run as root: then it runs as the user that the package made. */
+/** Postgres refuses to run as root, so under root it runs as the package's `postgres` user. */
 export function serverUser(): { uid?: number; gid?: number } {
   if (process.getuid?.() !== 0) return {};
   const id = (flag: string) => Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }));
@@ -81,7 +81,7 @@ export class TestPostgres {
     return postgres;
   }
 
-  /** Of the postmaster, while it runs. */
+  /** PID of the postmaster, if it is running. */
   get pid(): number | undefined {
     return this.#server?.pid;
   }
@@ -126,7 +126,7 @@ export class TestPostgres {
     for (const name of ['', 'data', ...FILES]) chownSync(join(this.directory, name), uid, gid);
   }
 
-  /** Runs SQL as the superuser, on a connection of its own. */
+  /** Runs SQL as the superuser, on a new connection. */
   async sql<Row extends object>(text: string, database = 'postgres'): Promise<Row[]> {
     const client = new PostgresClient(new PostgresLogin({ ...this.config, database }));
     await client.connect();
@@ -143,7 +143,10 @@ export class TestPostgres {
     return { config: { ...server, database: 'managed', user, passwordFile }, password };
   }
 
-  /** Starts a streaming replica with the same certificates. @param port where it reaches this server */
+  /**
+   * Starts a streaming replica with the same certificates. @param port the port at which the replica reaches this
+   * server
+   */
   async replica(port = this.config.port): Promise<TestPostgres> {
     const replica = new TestPostgres(this.#binaries, mkdtempSync(join(tmpdir(), 'quorum-pg-')), await freePort());
     const data = join(replica.directory, 'data');
@@ -167,7 +170,7 @@ export class TestPostgres {
     return replica;
   }
 
-  /** Starts the server (again) and waits until it takes connections. */
+  /** Starts or restarts the server and waits until it accepts connections. */
   async run(): Promise<void> {
     const path = (name: string) => join(this.directory, name);
     const settings = {
@@ -180,9 +183,9 @@ export class TestPostgres {
       ssl_key_file: path('server.key'),
       hba_file: path('hba.conf'),
       fsync: this.#fsync ? 'on' : 'off',
-      // A promotion waits for this.
+      // A promotion waits for this interval.
       wal_retrieve_retry_interval: '100ms',
-      // a server that has run for some time writes over its former logs; a new one fills each with zeros, and commits wait meanwhile
+      // A long-running server recycles WAL files. A new one would zero-fill each file and stall commits meanwhile.
       wal_init_zero: 'off',
     };
     const options = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
@@ -202,7 +205,7 @@ export class TestPostgres {
     });
   }
 
-  /** Ends the server at once, as a crash does; its data stays. */
+  /** Stops the server immediately, like a crash, and keeps its data. */
   async kill(): Promise<void> {
     const server = this.#server;
     if (server === undefined || server.exitCode !== null) return;

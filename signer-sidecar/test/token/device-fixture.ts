@@ -21,7 +21,7 @@ export interface WrappedKey {
 
 const WRAP = { name: MechanismEnum.AES_KEY_WRAP_PAD, params: null } as unknown as string;
 
-/** The same on every device, and gone with the session. */
+/** Creates a session-only wrapping key with the same value on every device. */
 function wrappingKey(session: Session): SessionObject {
   const secret = { class: ObjectClass.SECRET_KEY, keyType: KeyType.AES, value: Buffer.alloc(32, 7) };
   return session.create({ ...secret, token: false, wrap: true, unwrap: true });
@@ -35,7 +35,7 @@ export class SoftDevice {
     this.#directory = directory;
   }
 
-  /** A device with the empty tokens `accounts` and `service`. */
+  /** Creates a device with the empty tokens `accounts` and `service`. */
   static async create(folder: string): Promise<SoftDevice> {
     const device = new SoftDevice(mkdtempSync(join(folder, 'device-')));
     writeSoftHsmConfig(device.#directory);
@@ -53,7 +53,7 @@ export class SoftDevice {
     return { SOFTHSM2_CONF: softHsmConfigFile(this.#directory) };
   }
 
-  /** Makes it the device that this process sees. */
+  /** Points this process's SoftHSM configuration at this device. */
   connect(): void {
     Object.assign(process.env, this.environment);
   }
@@ -78,7 +78,7 @@ export class SoftDevice {
     );
   }
 
-  /** @param changes to the templates of the private half, the public half, and both */
+  /** @param changes template overrides for the private key, the public key, or both */
   restore(
     label: Label,
     keys: readonly WrappedKey[],

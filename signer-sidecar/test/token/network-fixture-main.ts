@@ -1,4 +1,4 @@
-/** Entry of network-fixture.ts: a request on stdin, the keys on stdout. */
+/** Child process of network-fixture.ts. Reads a request from stdin and writes the keys to stdout. */
 import { text } from 'node:stream/consumers';
 import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import { findSlot, login, openModule } from '../../src/adapters/hsm/module.ts';

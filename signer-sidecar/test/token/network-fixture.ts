@@ -1,4 +1,4 @@
-/** Keys on a stand-in for a network HSM. For tests only. */
+/** Generates keys on the network HSM stand-in. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -6,8 +6,8 @@ import type { TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { NetworkHsm, NetworkToken } from '../network-hsm/network-hsm.ts';
 
 /**
- * Has the missing keys made, in a process of its own: a process can have one module only.
- * @throws Error with what the process wrote
+ * Generates the missing keys in a child process, because a process can initialize only one module.
+ * @throws Error if the child process fails
  */
 export async function makeNetworkKeys(
   device: Pick<NetworkHsm, 'modulePath' | 'environment'>,

@@ -17,8 +17,8 @@ export interface TestToken {
 }
 
 /**
- * Makes real SoftHSM tokens in a temporary folder, packed as the token Job packs them, with options that open the
- * account token. For tests only: the PIN is written to a file beside it.
+ * Creates real SoftHSM tokens in a temporary folder, packed as the token Job packs them, with options for the account
+ * token. The PIN is written to a file in the same folder.
  */
 export async function makeTestToken(keys: readonly string[] = ['default'], pin = '48151623'): Promise<TestToken> {
   const directory = mkdtempSync(join(tmpdir(), 'quorum-token-'));
@@ -49,14 +49,14 @@ export async function makeTestToken(keys: readonly string[] = ['default'], pin =
   };
 }
 
-/** Takes all keys that sign out of a token. */
+/** Deletes all EC keys from a token. */
 export function removeKeys(session: Session): void {
   for (const kind of [ObjectClass.PRIVATE_KEY, ObjectClass.PUBLIC_KEY]) {
     for (const one of [...session.find({ class: kind, keyType: KeyType.EC })]) one.destroy();
   }
 }
 
-/** A key as a program makes it that does not ask for more: it may leave the token. */
+/** Generates an unprotected, extractable key, as a careless program would. */
 export function makeLooseKey(session: Session, label: string, id: Buffer = Buffer.from('another')): void {
   const common = { token: true, label, id, keyType: KeyType.EC };
   const curve = NamedCurve.getByName('secp256k1').value;

@@ -71,7 +71,7 @@ async function restart(): Promise<void> {
   await vi.waitFor(async () => expect(await status()).toMatchObject({ hsmReady: true, databaseReady: true }), patience);
 }
 
-/** Does what the token Job does for a new entry of `spec.keys`. The PIN Secret still has the first PIN. */
+/** Adds a key as the token Job does for a new entry of `spec.keys`. The PIN Secret still has the original PIN. */
 async function addKey(name: string, pin = TEST_PIN): Promise<void> {
   const keys = [...record.keys, { name }].map((key) => ({ name: key.name, label: key.name }));
   const grown = await growTokens(
@@ -98,7 +98,7 @@ async function status() {
   return (await post(gateway!.ports.ops, pki, '', { method: 'GET', path: '/status', client })).body.signer;
 }
 
-/** The address that signed, or the HSM's error code. */
+/** Signs a message. @returns the address that signed, or the HSM's error code */
 async function signer(address: string): Promise<string> {
   const { body } = await ask('/', rpc('personal_sign', ['0x6869', address]));
   return body.result ? verifyMessage('hi', body.result) : body.error.data.hsmCode;

@@ -12,18 +12,18 @@ import { type Located, located, withLogin, withModule } from './logins.ts';
 import { assertSeparated, NotSeparatedError } from './separation.ts';
 
 export interface Made {
-  /** SoftHSM: the tokens, packed. */
+  /** SoftHSM only: the token archive. */
   readonly archive?: Buffer;
   readonly record: TokenFile;
-  /** Keys that were not there before. */
+  /** Number of newly generated keys. */
   readonly made: number;
 }
 
 /**
- * Makes the two SoftHSM tokens of an organization with their keys, inside the module, and packs them. The private keys
- * exist nowhere but in the returned archive, encrypted by SoftHSM under each token's PIN.
- * @param directory a folder in a memory volume; tokens that an interrupted run left there are removed
- * @throws HsmError when the module refuses, or reports a key that is not what was asked for
+ * Creates an organization's two SoftHSM tokens, generates their keys inside the module, and packs them. The private
+ * keys exist only in the returned archive, encrypted by SoftHSM under each token's PIN.
+ * @param directory a folder on a memory volume. Tokens left there by an interrupted run are removed.
+ * @throws HsmError if the module fails, or a key lacks the requested attributes
  */
 export async function createTokens(
   modulePath: string,
@@ -45,7 +45,7 @@ export async function createTokens(
   return { archive: await packDirectory(tokens), ...made };
 }
 
-/** Adds to packed SoftHSM tokens the keys that they lack. @throws HsmError */
+/** Generates the missing keys in a SoftHSM archive. @throws HsmError */
 export async function growTokens(
   modulePath: string,
   directory: string,
@@ -65,8 +65,8 @@ export async function growTokens(
 }
 
 /**
- * Makes the keys that the tokens of a device lack. The tokens are its administrator's.
- * @throws HsmError; NotSeparatedError for a new signer only, because an existing one has to go on signing
+ * Generates the missing keys on a device. The HSM administrator creates the tokens.
+ * @throws HsmError; NotSeparatedError only for a new signer, because an existing one must keep signing
  */
 export async function deviceKeys(
   modulePath: string,
@@ -99,7 +99,10 @@ function emptyTokens(directory: string): string {
   return tokens;
 }
 
-/** One after the other: they may be two users of one token. @param between runs before any service key is generated */
+/**
+ * Handles the tokens in sequence, because they may be two users of one token. @param between runs before any service
+ * key is generated
+ */
 async function bothTokens(
   modulePath: string,
   account: Located<TokenRequest>,
@@ -121,7 +124,7 @@ async function oneToken(
   known: ServiceTokenRecord | undefined,
   strict: boolean,
 ): Promise<{ record: ServiceTokenRecord; made: number; generated: readonly TokenKey[] }> {
-  // nothing is wanted of it: its PIN may be gone, as that of an account token is whose users have sealed it
+  // Skip the login if no key is missing. The PIN may be unavailable, like an account PIN that users have sealed.
   if (known !== undefined && hasAll(known, request)) return { record: known, made: 0, generated: [] };
   const { label, serial, exportable } = request;
   return withLogin(modulePath, request, (session) => {
@@ -133,7 +136,7 @@ async function oneToken(
   });
 }
 
-/** Whether a token is known to have all that is asked of it. */
+/** Whether a token's record lists all requested keys. */
 export function hasAll(known: ServiceTokenRecord, { keys, sealing }: Pick<TokenRequest, 'keys' | 'sealing'>): boolean {
   const named = keys.every(({ name }) => known.keys.some((key) => key.name === name));
   return named && (sealing !== true || known.sealing !== undefined);
@@ -143,8 +146,8 @@ function initializeToken(module: Module, securityOfficerPin: string, request: To
   const free = tokensOf(module).find((token) => !token.initialized);
   if (free === undefined) throw new HsmError('TOKEN_NOT_FOUND', 'The module has no free slot for a new token.');
   try {
-    // Not slot.initToken: it trims what C_InitToken returns, and pkcs11js 2 returns nothing, so that it throws a TypeError
-    // once the token is made. PKCS#11 reads 32 bytes of the label, and pkcs11js does not pad it.
+    // slot.initToken is unusable: it trims the result of C_InitToken, which pkcs11js 2 leaves undefined, and throws a
+    // TypeError after creating the token. PKCS#11 reads 32 bytes of the label, and pkcs11js does not pad it.
     free.slot.lib.C_InitToken(free.slot.handle, securityOfficerPin, request.label.padEnd(32));
     const session = login(free.slot, securityOfficerPin, UserType.SO);
     session.initPin(request.pin());

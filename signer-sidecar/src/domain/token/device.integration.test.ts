@@ -1,4 +1,4 @@
-/** `token-init` with a device whose tokens are its administrator's: the program itself, on the stand-in module. */
+/** Runs the `token-init` program against the stand-in module, as a device with existing tokens. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -84,12 +84,12 @@ async function init(keys: string[], account: object = ACCOUNT, accountPin = ACCO
   };
 }
 
-it('makes the keys that are missing on the tokens that it finds by label and serial; no archive leaves the device', async () => {
+it('generates missing keys on the tokens selected by label and serial, and stores no archive', async () => {
   const first = await init(['default']);
   expect(first.output).not.toContain(ACCOUNT.pin);
   expect(first).toMatchObject({ code: 0, record: { label: 'alpha', serial: '0001', service: { serial: '0002' } } });
   expect(Object.keys(secret.data)).toEqual(['token.json']);
-  // this module does not say whether a key decrypts
+  // This module does not report CKA_DECRYPT, so the key is not signOnly.
   const attributes = { sensitive: true, extractable: false, sign: true, signOnly: false };
   expect(first.record!.keys[0]!.attributes).toMatchObject(attributes);
   expect(readdirSync(join(device.directory, 'tokens', STRANGER.serial, 'keys'))).toEqual([]);
@@ -100,7 +100,7 @@ it('makes the keys that are missing on the tokens that it finds by label and ser
   expect(device.log().filter((line) => line.startsWith('generate'))).toHaveLength(3);
 });
 
-it('takes a key that is there under its label, and never makes a known one anew', async () => {
+it('adopts an existing key by its label, and never regenerates a recorded one', async () => {
   await init(['default']);
   secret.data = {};
   const again = await init(['default']);
@@ -113,7 +113,7 @@ it('takes a key that is there under its label, and never makes a known one anew'
   expect(lost.output).toMatch(new RegExp(`default .${again.record!.keys[0]!.address}.*missing`));
 });
 
-it('names the tokens it sees when the label alone is not enough, or there is none', async () => {
+it('reports an ambiguous or unknown token without logging in', async () => {
   const ambiguous = await init(['default'], { label: 'alpha' });
   expect(ambiguous.code).toBe(1);
   expect(ambiguous.output).toMatch(/2 tokens .*label alpha.*alpha \(serial 0001\)/);
@@ -123,7 +123,7 @@ it('names the tokens it sees when the label alone is not enough, or there is non
   expect(device.log()).toEqual([]);
 });
 
-it('a refused PIN has an exit code of its own, after one attempt', async () => {
+it('exits with a dedicated code after one attempt with a wrong PIN', async () => {
   const { code, output } = await init(['default'], ACCOUNT, 'cu-accounts:wrong');
   expect(code).toBe(EXIT_PIN_REFUSED);
   expect(output).toContain('PIN_INCORRECT');
@@ -131,7 +131,7 @@ it('a refused PIN has an exit code of its own, after one attempt', async () => {
   expect(device.log()).toEqual([`refused ${ACCOUNT.serial}`]);
 });
 
-it('refuses a new signer whose service PIN can sign for accounts, and leaves no key; an existing signer still gets keys', async () => {
+it('refuses a service PIN that can sign for accounts, leaving no key, but only for a new signer', async () => {
   const second = { ...ACCOUNT, pin: SERVICE.pin };
   device.remove();
   device = await NetworkHsm.create([ACCOUNT, second], { shared_keys: 1, blank_serial: 1 });

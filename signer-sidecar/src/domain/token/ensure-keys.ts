@@ -16,9 +16,9 @@ import type { TokenLogin } from './logins.ts';
 
 export interface TokenRequest extends TokenLogin {
   readonly keys: readonly WantedKey[];
-  /** The key pair that seals keys of transaction managers is wanted, too. */
+  /** Whether the token also needs the key pair that seals Tessera keys. */
   readonly sealing?: boolean;
-  /** New keys may be exported under a wrapping key, and keys that were restored from such a backup are accepted. */
+  /** Makes new keys exportable under a wrapping key, and accepts keys restored from such a backup. */
   readonly exportable?: boolean | undefined;
 }
 
@@ -26,14 +26,14 @@ export interface TokenRequest extends TokenLogin {
 const MAX_SEALING_PEM = 2048;
 
 /**
- * Makes the keys that are missing, and reads all back. A key that is there under its label is taken; one that was known
- * and is gone is an error, never made anew: it would be another account.
- * @param session logged in
- * @param known keys of a run before; those that are no longer wanted stay in the list
- * @param strict every attribute must be as asked for; else those must that keep the key inside
+ * Generates the missing keys and reads all keys back. An existing key with the requested label is adopted. A recorded
+ * key that is gone is an error, because regenerating it would create a different account.
+ * @param session a logged-in session
+ * @param known keys recorded by an earlier run. Those no longer requested stay in the list.
+ * @param strict requires all requested attributes, and not only those that protect the key
  * @param exportable see TokenRequest
- * @returns all keys, and the new ones among them
- * @throws HsmError KEY_NOT_FOUND, KEY_AMBIGUOUS, HSM_FAILURE when a key is not guarded; ImportedKeyError
+ * @returns all keys, and the newly generated ones
+ * @throws HsmError KEY_NOT_FOUND, KEY_AMBIGUOUS, or HSM_FAILURE for an unprotected key; ImportedKeyError
  */
 export function ensureKeys(
   session: Session,
@@ -44,7 +44,7 @@ export function ensureKeys(
 ): { keys: TokenKey[]; made: number; generated: TokenKey[] } {
   const rules = { strict, exportable };
   const missing = wanted.filter(({ name }) => !known.some((key) => key.name === name));
-  // Every refusal of an existing key comes before the first key is generated.
+  // Validate all existing keys before generating any.
   const kept = known.map((key) => (key.absent ? key : { ...key, ...knownBefore(session, key) }));
   const existing = missing.map((key) => existingKey(session, key, rules));
   const absent = missing.filter((_, index) => existing[index] === undefined);
@@ -62,7 +62,7 @@ interface Rules {
   readonly exportable: boolean;
 }
 
-/** @returns undefined when the key is to be generated */
+/** @returns undefined if the key must be generated */
 function existingKey(session: Session, wanted: WantedKey, rules: Rules): Omit<TokenKey, 'name'> | undefined {
   const { name, label, address, imported, field } = wanted;
   if (imported !== undefined) return findImportedKey(session, imported.address, field ?? name, rules.exportable);
@@ -76,7 +76,7 @@ function existingKey(session: Session, wanted: WantedKey, rules: Rules): Omit<To
   return { ...guarded(key, rules), ...(generatedInToken(key.attributes) ? {} : { restored: true }) };
 }
 
-/** A key that was restored under wrap is not CKA_LOCAL, and no attribute tells it from an imported one. */
+/** A key that was restored under wrap is not CKA_LOCAL, and no attribute distinguishes it from an imported one. */
 function originAllowed({ attributes }: HsmKey | SealingKey, { exportable }: Rules): boolean {
   return neverLeftToken(attributes) || (exportable && attributes.extractable);
 }
@@ -85,7 +85,7 @@ function staysInside(key: HsmKey | SealingKey, rules: Rules): boolean {
   return isProtected(key.attributes, rules.exportable) && originAllowed(key, rules);
 }
 
-/** A key whose address is known. Other programs' keys are read only when its id and label lead to none. */
+/** Finds a key with a known address. Other programs' keys are read only if its id and label match nothing. */
 export function findKnownKey(session: Session, { id, label, address }: KnownKey): HsmKey | undefined {
   const matches = (key: HsmKey | undefined) => key?.address.toLowerCase() === address.toLowerCase();
   const byId = id === undefined ? undefined : readKey(session, { id, address }, label);
@@ -127,9 +127,10 @@ function guarded(key: HsmKey, rules: Rules): HsmKey {
 }
 
 /**
- * Makes the key pair that seals keys of transaction managers, or takes the one that is there.
- * @param strict a token that cannot is an error; else that is recorded: accounts must not wait for what they do not need
- * @throws HsmError KEY_AMBIGUOUS, HSM_FAILURE when the key is not guarded
+ * Generates the key pair that seals Tessera keys, or adopts the existing one.
+ * @param strict throws if the token cannot provide the key. Otherwise the failure is recorded, because accounts do not
+ * need it.
+ * @throws HsmError KEY_AMBIGUOUS, or HSM_FAILURE for an unprotected key
  */
 export function ensureSealingKey(
   session: Session,

@@ -47,7 +47,7 @@ it('a new SoftHSM token is stored without its imported key, so that the key can 
   expect(bench.record.keys.map(({ address }) => address)).toEqual([ADDRESS]);
 });
 
-describe('in an existing token', () => {
+describe('importing into an existing token', () => {
   beforeEach(() => bench.init([generated]));
 
   it.each([
@@ -132,7 +132,7 @@ describe('in an existing token', () => {
   });
 
   describe.skipIf(!hasPkcs11Tool)('pkcs11-tool (package opensc)', () => {
-    it('its key is accepted, and reported as one that may do more than sign', async () => {
+    it('a key that it imports is accepted and reported as not sign-only', async () => {
       bench.pkcs11Import(PEM, 'owner', '01', ['--sensitive', '--usage-sign']);
       await bench.init([generated, optedIn]);
       expect(bench.record.keys[1]).toMatchObject({ address: ADDRESS, attributes: { local: false, signOnly: false } });

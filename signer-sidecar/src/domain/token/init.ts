@@ -11,11 +11,10 @@ import { replaceTokens } from './replacement.ts';
 import { type TokenSecret, tokenSecret } from './secret.ts';
 
 /**
- * `token-init`: makes the tokens (SoftHSM) once, and the keys that are missing, and puts what came of it into the Secret.
- * A key that is there is left as it is, so that the Job may run any number of times: one made twice would be an account
- * lost.
- * @returns what was done
- * @throws HsmError; PIN_INCORRECT and PIN_LOCKED must not be tried again before somebody has looked
+ * `token-init`: creates the SoftHSM tokens once, generates missing keys, and writes the result to the Secret. Existing
+ * keys are never changed, so the Job can run repeatedly. Regenerating a key would lose its account.
+ * @returns the action taken
+ * @throws HsmError. PIN_INCORRECT and PIN_LOCKED must not be retried automatically.
  */
 export async function initToken(
   config: TokenConfig,
@@ -29,7 +28,7 @@ export async function initToken(
     const record = await replaceTokens(config, config.replacement, known?.file, accountPin);
     await secret.add({ 'token.json': encoded(record) }, before.metadata.resourceVersion);
     log.info({ secret: config.secret, serial: record.serial, ...record.replacement }, 'accepted the replacement token');
-    // Keys that were added to the spec meanwhile.
+    // Generate any keys that were added to the spec meanwhile.
     if (accountPin !== undefined) await initToken({ ...config, replacement: undefined }, log, secret);
     return 'replaced';
   }
@@ -64,7 +63,7 @@ interface Known {
   readonly archive: Buffer | undefined;
 }
 
-/** @throws HsmError ARCHIVE_INVALID when half of it is there: making tokens anew would lose accounts */
+/** @throws HsmError ARCHIVE_INVALID if the Secret is incomplete, because recreating the tokens would lose accounts */
 function readKnown(data: Record<string, string> | undefined, config: TokenConfig): Known | undefined {
   const [json, packed] = [data?.['token.json'], data?.['token.tar.gz']];
   if (json === undefined && packed === undefined) return undefined;

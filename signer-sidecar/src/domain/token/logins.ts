@@ -1,17 +1,17 @@
-/** How the token Job reaches a token. */
+/** Finds and logs in to tokens for the token Job. */
 import type { Module, Session } from 'graphene-pk11';
 import { fromPkcs11, HsmError } from '../../adapters/hsm/errors.ts';
 import { describeToken, findSlot, login, openModule, openSession, tokensOf } from '../../adapters/hsm/module.ts';
 
 export interface TokenLogin {
   readonly label: string;
-  /** Of a device's token; absent: the only one with this label. */
+  /** Serial of a device's token. If absent, the label must be unique. */
   readonly serial?: string | undefined;
-  /** Read only when the token has to be logged in to. */
+  /** Called only when a login is needed. */
   readonly pin: () => string;
 }
 
-/** With the serial of a token that was found. It may be empty. */
+/** A login with the serial of the token that was found. The serial may be empty. */
 export type Located<Login extends TokenLogin = TokenLogin> = Login & { readonly serial: string };
 
 export async function withModule<T>(modulePath: string, work: (module: Module) => T | Promise<T>): Promise<T> {
@@ -25,8 +25,8 @@ export async function withModule<T>(modulePath: string, work: (module: Module) =
 }
 
 /**
- * Logs in within a C_Initialize of its own. Yubico's module loads CKA_IDs at the first login only, and reports wrong
- * ones to a second user.
+ * Logs in after a fresh C_Initialize. Yubico's module loads CKA_IDs at the first login only, and reports wrong ones to
+ * a second user.
  * @param token without `pin`, the session is not logged in
  * @throws HsmError
  */
@@ -43,7 +43,7 @@ export function withLogin<T>(
     } catch (error) {
       throw fromPkcs11(error, `token ${label}`);
     } finally {
-      // the end of the last session is a logout, too
+      // Closing the last session also logs out.
       slot.closeAll();
     }
   });

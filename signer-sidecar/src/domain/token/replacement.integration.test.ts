@@ -32,7 +32,7 @@ import { ensureKeys } from './ensure-keys.ts';
 const log = createLogger('silent', 'door');
 const bench = new ImportBench();
 const store = new EmbeddedStore('memory://', log);
-// It outlives each of the gateways that share it.
+// The store must outlive the gateways that share it.
 const closeStore = store.close.bind(store);
 store.close = async () => {};
 const DEFAULT = [{ name: 'default', label: 'default' }];
@@ -68,7 +68,7 @@ function job(device: SoftDevice, changes: object = {}, accountPin: string = DEVI
   });
 }
 
-/** The Job's `replacement` for a move from the original through these devices. */
+/** Builds the Job's `replacement` for a move from the original through these devices. */
 function move(...devices: SoftDevice[]): { replacement: NonNullable<TokenConfig['replacement']> } {
   const path = [original, ...devices];
   const declared = devices.flatMap(({ serials }, index): SerialChange[] => [
@@ -87,7 +87,7 @@ function move(...devices: SoftDevice[]): { replacement: NonNullable<TokenConfig[
   };
 }
 
-/** A device with the service keys restored, and whatever `accounts` does to its account token. */
+/** Creates a device with the service keys restored. `accounts` prepares its account token. */
 async function replacement(accounts: (device: SoftDevice) => Promise<unknown>): Promise<SoftDevice> {
   const device = await SoftDevice.create(bench.folder);
   await device.restore('service', backup.service);
@@ -118,7 +118,7 @@ describe('the token Job', () => {
     ['another key under the same label', otherKey, /lacks key default .* Found: 0x/],
     ['another public key, without the account PIN', otherKey, /key default \(0x\w+\).*account-pin/, withoutPin],
     [
-      'the right public key beside another private key',
+      'the right public key with another private key',
       (device) => {
         const other = backup.service.find(({ publicHalf }) => publicHalf.pointEC)!;
         return device.restore('accounts', [{ ...backup.accounts[0]!, wrapped: other.wrapped }]);
@@ -253,7 +253,7 @@ describe('gateways', () => {
       .sort();
   }
 
-  test('old passwords and sessions sign on two replacement devices in turn, and a device with other keys opens nothing', async () => {
+  test('existing passwords and sessions sign on two successive replacements, but not on a device with other keys', async () => {
     const { address } = first.keys[0]!;
     const password = { 'quorum-password': encodeURIComponent(PASSWORD) };
     const old = await gateway(original, first, 'old');
@@ -291,7 +291,7 @@ describe('gateways', () => {
       address,
     ]);
 
-    // This device has a PIN of its own, which an administrator tells the organization once.
+    // This device has a different PIN, which an administrator submits once.
     const third = await replacement((device) => device.restore('accounts', backup.accounts));
     await third.as('accounts', (open) => open.setPin(DEVICE_PINS.accounts, 'third-0815'));
     await job(third, move(second, third), 'third-0815');
@@ -315,7 +315,7 @@ describe('gateways', () => {
     expect(report.faults).toEqual([]);
   }, 180_000);
 
-  test('the service login is shared only where it signs for the address', async () => {
+  test("reports the service login as shared only if it signs for the account's address", async () => {
     const device = await SoftDevice.create(bench.folder);
     const [account] = backup.accounts;
     const named = (id: number) => ({ both: { id: Buffer.of(id) } });

@@ -37,7 +37,7 @@ export async function replaceTokens(
 ): Promise<TokenFile> {
   const { modulePath, exportable = false } = config;
   const [account, service] = await findTokens(config, accountPin ?? '');
-  // The service token comes first, so that the wrong device is never shown the account PIN.
+  // Check the service token first, so that the wrong device never receives the account PIN.
   const serviceKeys = await withLogin(modulePath, service, async (session) => {
     const wanted = { ...config.service.keys[0]!, address: replacement.serviceAddress };
     const key = provenKey(session, wanted, exportable);
@@ -126,7 +126,7 @@ function accountsBySignature(session: Session, config: TokenConfig, { accounts }
   const keys = accounts.map(({ required, ...before }): TokenKey => {
     if (!required && findKnownKey(session, before) === undefined) return { ...before, absent: true };
     const key = provenKey(session, before, config.exportable ?? false);
-    // An imported key stays one: it must keep its opt-in.
+    // An imported key is not marked as restored, so that it still needs its opt-in.
     const wasGenerated = before.restored === true || generatedInToken(before.attributes);
     return {
       name: before.name,
@@ -142,7 +142,10 @@ interface PublicKeySeen {
   readonly address: string;
 }
 
-/** A token that shows public keys without a login must show ours. One that shows none cannot be judged here. */
+/**
+ * Matches accounts against the public keys visible without a login. If none are visible, the proof waits for the first
+ * login.
+ */
 function accountsByPublicKey({ accounts, serviceAddress }: Replacement, seen: readonly PublicKeySeen[]): Accounts {
   const visible = seen.filter(({ address }) => !sameAddress(address, serviceAddress));
   const keys = accounts.map(({ required, ...before }): TokenKey => {

@@ -53,7 +53,7 @@ function config(keys = TWO_KEYS, sealing = false): TokenConfig {
   return readTokenConfig(file);
 }
 
-/** A Secret in memory that refuses stale writes, as the API server does. */
+/** An in-memory Secret that refuses stale writes, as the API server does. */
 function memorySecret(): TokenSecret & { data: Record<string, Buffer>; patches: number } {
   let version = 1;
   return {
@@ -72,7 +72,7 @@ function memorySecret(): TokenSecret & { data: Record<string, Buffer>; patches: 
   };
 }
 
-it('makes two tokens with their keys, and lists what the module says about them', async () => {
+it("creates two tokens with their keys and records the keys' attributes", async () => {
   const secret = memorySecret();
   expect(await initToken(config(), log, secret)).toBe('made');
   const record = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;
@@ -107,7 +107,7 @@ it('makes two tokens with their keys, and lists what the module says about them'
   }
 });
 
-it('the module refuses to give the private value away', async () => {
+it("the module refuses to reveal a private key's value", async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   const record = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;
@@ -125,7 +125,7 @@ it('the module refuses to give the private value away', async () => {
   }
 });
 
-it('leaves a Secret alone that has a token', async () => {
+it('does not change a Secret that already has the token', async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   const before = { ...secret.data };
@@ -136,7 +136,7 @@ it('leaves a Secret alone that has a token', async () => {
   expect(readdirSync(folder)).not.toContain('softhsm');
 });
 
-it('adds the keys that are missing, once, beside those that stay as they are', async () => {
+it('adds missing keys once and leaves existing keys unchanged', async () => {
   const secret = memorySecret();
   await initToken(config(TWO_KEYS.slice(0, 1)), log, secret);
   const first = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;
@@ -149,13 +149,13 @@ it('adds the keys that are missing, once, beside those that stay as they are', a
   expect(record.serial).toBe(first.serial);
   expect(new Set(record.keys.map(({ address }) => address)).size).toBe(3);
   expect(await initToken(grown, log, secret)).toBe('already there');
-  // what is asked for no longer is not forgotten
+  // Keys that are no longer requested stay in the record.
   await initToken(config([{ name: 'fourth', label: 'fourth' }]), log, secret);
   const last = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;
   expect(last.keys.map(({ name }) => name)).toEqual(['default', 'fees', 'third', 'fourth']);
 });
 
-it('refuses to begin anew where half of a token is left', async () => {
+it('refuses to recreate the tokens when the Secret is incomplete', async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   delete secret.data['token.tar.gz'];
@@ -165,7 +165,7 @@ it('refuses to begin anew where half of a token is left', async () => {
   await expect(initToken(config(), log, secret)).rejects.toThrow(/missing token\.json/);
 });
 
-it('loses against another Job that was quicker, rather than overwrite its token', async () => {
+it("fails with a conflict instead of overwriting a concurrent Job's token", async () => {
   const secret = memorySecret();
   const read = secret.read.bind(secret);
   secret.read = async () => {
@@ -177,18 +177,18 @@ it('loses against another Job that was quicker, rather than overwrite its token'
   expect(secret.data['token.json']!.toString()).toBe('{"label":"other"}');
 });
 
-it('names the fields of a configuration that are wrong', () => {
+it('names the invalid fields of a configuration', () => {
   const file = join(folder, 'bad.json');
   writeFileSync(file, JSON.stringify({ ...config(), modulePath: 'relative', account: { label: '', keys: [] } }));
   expect(() => readTokenConfig(file)).toThrow(/modulePath: .*account\.label: .*account\.keys: /);
 });
 
-it('adds the sealing key to tokens that were made without, by the service PIN alone, and leaves the keys as they are', async () => {
+it('adds the sealing key to existing tokens with only the service PIN, and keeps their keys', async () => {
   const secret = memorySecret();
   await initToken(config(), log, secret);
   const before = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;
   expect(before.service.sealing).toBeUndefined();
-  // an account token's PIN belongs to its users by then
+  // By this time, the account PIN may exist only in users' sealed credentials.
   rmSync(join(folder, 'account'));
   expect(await initToken(config(TWO_KEYS, true), log, secret)).toBe('keys added');
   const after = JSON.parse(secret.data['token.json']!.toString()) as TokenFile;

@@ -25,7 +25,7 @@ test.each([
     { DisableStack: true, disableMemory: true, limit: 7, tracer: null },
     { output: { ...steps, disableStack: true, limit: 7 } },
   ],
-])('options %j', (options, expected) => {
+])('parses the options %j', (options, expected) => {
   expect(parseTrace([hash, options], 10_000)).toMatchObject({ hash, ...expected });
 });
 
@@ -48,7 +48,7 @@ test.each([
   expect(() => parseTrace(params, 10_000)).toThrow(words);
 });
 
-test('the size of an opcode trace follows the stack of each call and the storage', () => {
+test("estimates an opcode trace's size from each call's stack and the storage", () => {
   const of = (ops: string, depth = 1) => ops.split(' ').map((op) => ({ op, depth }));
   expect(traceSize(of('PUSH1 PUSH1 ADD POP STOP'), steps)).toBe(5 * 100 + (1 + 2 + 1) * 67);
   expect(traceSize([...of('PUSH1 PUSH1'), ...of('STOP', 2), ...of('STOP')], steps)).toBe(4 * 100 + (1 + 0 + 2) * 67);

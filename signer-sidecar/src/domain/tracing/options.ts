@@ -1,4 +1,4 @@
-/** The options of debug_traceTransaction. What the node gets is built from known fields, never copied. Pure. */
+/** Parses the options of debug_traceTransaction. The node's request is built from known fields and never copied. */
 import { invalidParams } from '../../base/errors.ts';
 
 /** GoQuorum runs every other value of `tracer` as JavaScript (eth/tracers/tracer.go). */
@@ -14,14 +14,14 @@ export const BUILT_IN_TRACERS: readonly string[] = [
   'unigramTracer',
 ];
 
-/** Blocks that the node may run again to rebuild a missing state. geth's default. */
+/** Limit of blocks that the node may re-execute to rebuild a missing state. This is geth's default. */
 export const MAX_REEXEC = 128;
 
 export interface TraceRequest {
   hash: string;
   timeoutMs: number;
   reexec: number;
-  /** `limit` 0: all steps. */
+  /** A `limit` of 0 means all steps. */
   output: { tracer: string } | { disableStack: boolean; disableStorage: boolean; limit: number };
 }
 
@@ -80,7 +80,7 @@ function count(fields: Map<string, unknown>, name: string): number | undefined {
 const UNITS: Record<string, number> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 36e5 };
 const TERM = /(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g;
 
-/** Of a Go duration such as "1m30s". */
+/** Parses a Go duration such as "1m30s". */
 function milliseconds(duration: unknown): number {
   if (typeof duration !== 'string' || duration === '' || duration.length > 64 || duration.replace(TERM, '') !== '') {
     throw invalid('timeout must be a duration', 'Send, for example, "5s".');

@@ -1,6 +1,6 @@
 /**
- * How large an opcode trace can become, judged from its bare steps. geth copies the stack and the touched storage at every step, and has
- * no limit on either, so the node would run out of memory before the gateway saw the answer. Pure.
+ * Estimates an opcode trace's size from its bare steps. geth copies the stack and the touched storage at every step
+ * without a limit, so the node would run out of memory before the gateway saw the response.
  */
 
 export interface Step {
@@ -12,7 +12,7 @@ export interface Step {
 /** Bytes of JSON. */
 const BYTES = { step: 100, stackItem: 67, storageSlot: 134 };
 
-/** Net change of the stack's height, or more. No opcode adds more than one item. */
+/** Upper bound of each opcode's net change in stack height. No opcode adds more than one item. */
 const GROWTH: [RegExp, number][] = [
   [/^(CALL|CALLCODE|DELEGATECALL|STATICCALL)$/, -5],
   [/^(JUMPI|MSTORE8?|SSTORE|ADDMOD|MULMOD|LOG\d|CREATE2?|\w+COPY)$/, -2],

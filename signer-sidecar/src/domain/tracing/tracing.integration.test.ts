@@ -1,4 +1,7 @@
-/** What a gateway lets reach geth's debug API. The node is a stand-in that records calls; differential.integration.test.ts has GoQuorum. */
+/**
+ * Tests which calls reach geth's debug API, with a stand-in that records them. differential.integration.test.ts uses
+ * real GoQuorum.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -78,19 +81,19 @@ const ask = async (body: unknown, send: Send = { token }, gateway = gateways.tra
   (await post(gateway.ports.door, pki, body, send)).body;
 const trace = (...params: unknown[]) => rpc('debug_traceTransaction', params);
 
-test('the node gets known options only, within the limits', async () => {
+test('passes only known options to the node, within the limits', async () => {
   const options = { ...CALLS, timeout: '9h', reexec: 9e9, debug: true, overrides: {}, tracerConfig: {} };
   expect((await ask(trace(PUBLIC, options, 'more'))).result).toEqual({ type: 'CALL' });
   expect(debugCalls).toEqual([['debug_traceTransaction', PUBLIC, { ...CALLS, timeout: '60000ms', reexec: 128 }]]);
 });
 
-test.each(['plain', 'validator'] as const)('the %s gateway says how to enable tracing', async (name) => {
+test.each(['plain', 'validator'] as const)('the %s gateway explains how to enable tracing', async (name) => {
   const { error } = await ask(trace(PUBLIC, CALLS), { token }, gateways[name]);
   expect(error).toMatchObject({ code: -32601, data: { action: expect.stringContaining('spec.rpc.tracing.enabled') } });
   expect(debugCalls).toEqual([]);
 });
 
-test("wildcards and another gateway's certificate do not grant it", async () => {
+test("wildcard scopes and another gateway's certificate do not grant tracing", async () => {
   const wild = await issuer.token('alice', 'rpc://*_* rpc://debug_* rpc://debug rpc://*_traceTransaction');
   for (const send of [{ token: wild }, { client: await pki.issue(pki.organization, nodeUri('node')) }]) {
     expect((await ask(trace(PUBLIC, CALLS), send)).error.data).toMatchObject({ scope: 'rpc://debug_traceTransaction' });
@@ -118,15 +121,15 @@ test('other debug methods, scripts, and private or unknown transactions do not r
 test.each([
   ['too many steps', 'JUMPDEST', MAX_STEPS + 1],
   ['a deep stack', 'PUSH1', 2_000],
-  ['much storage', 'SLOAD', 2_000],
-])('an opcode trace with %s is refused after the bare pass', async (_, op, length) => {
+  ['many storage slots', 'SLOAD', 2_000],
+])('refuses an opcode trace with %s after the sizing pass', async (_, op, length) => {
   traced = () => ({ structLogs: Array.from({ length }, () => ({ op, depth: 1 })) });
   expect((await ask(trace(PUBLIC))).error.data.reason).toBe('answer_too_large');
   const bare = { disableMemory: true, disableReturnData: true, disableStack: true, disableStorage: true };
   expect(debugCalls).toEqual([['debug_traceTransaction', PUBLIC, { ...bare, limit: MAX_STEPS + 1, reexec: 128 }]]);
 });
 
-test('the traces of a batch wait for their turn, and share one size limit', async () => {
+test("limits the concurrency of a batch's traces and applies one size limit to all", async () => {
   const held = Promise.withResolvers<void>();
   let [running, most] = [0, 0];
   traced = async () => {
@@ -143,7 +146,7 @@ test('the traces of a batch wait for their turn, and share one size limit', asyn
   expect(most).toBe(2);
 });
 
-test('a trace ends at its deadline, and keeps its place while the node works on it', async () => {
+test('a trace times out at its deadline but keeps its slot until the node finishes', async () => {
   const tracing = new Tracing(url, { timeoutSeconds: 60, concurrency: 1 });
   const held = Promise.withResolvers<string>();
   traced = () => held.promise;

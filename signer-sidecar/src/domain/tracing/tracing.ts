@@ -1,4 +1,7 @@
-/** debug_traceTransaction: public transactions, on this pod's node only, a few at a time. The only caller of geth's `debug` API. */
+/**
+ * Serves debug_traceTransaction for public transactions, on this pod's node only and with limited concurrency. This is
+ * the only caller of geth's `debug` API.
+ */
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { type AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import { isTooMuch, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
@@ -10,17 +13,17 @@ import { parseTrace, type TraceRequest } from './options.ts';
 import { type Step, traceSize } from './step-size.ts';
 
 export const MAX_STEPS = 100_000;
-/** The estimate is generous, so it may be above the limit of the answer itself. */
+/** The estimate is an upper bound, so it may exceed the limit of the response itself. */
 const MAX_ESTIMATED_BYTES = 2 * MAX_ANSWER_BYTES;
-/** Running and waiting. Explorers send batches. */
+/** Limit of running plus queued traces. Block explorers send batches. */
 const MAX_TRACES = 256;
-/** A trace that outlasts its deadline keeps its place this long, because the node is still working on it. */
+/** A trace that misses its deadline keeps its slot for up to this long, because the node is still working on it. */
 const NODE_TIMEOUT_MS = 300_000;
 /** A public transaction to this address runs a private one (QuorumPrivacyPrecompileContractAddress in common/quorum.go). */
 const PRIVACY_MARKER = `0x${'7a'.padStart(40, '0')}`;
 
 export class Tracing {
-  /** Apart from the gateway's other connections: a slow trace must not mark the node as down. */
+  /** A dedicated connection pool, so that a slow trace does not mark the node as down. */
   readonly #node: Upstream;
   readonly #timeoutMs: number;
   readonly #admitted = new InFlight(MAX_TRACES);
@@ -43,7 +46,11 @@ export class Tracing {
     this.#free = concurrency;
   }
 
-  /** Ends within the timeout, which includes the wait for a turn. @param user `identityKey` @throws RpcError */
+  /**
+   * Traces a transaction within the timeout, which includes queueing.
+   * @param user `identityKey`
+   * @throws RpcError
+   */
   async trace(params: unknown, user: string, budget: AnswerBudget): Promise<unknown> {
     const request = parseTrace(params, this.#timeoutMs);
     if (!this.#admitted.enter(user)) throw tooManyTraces();
@@ -97,7 +104,7 @@ export class Tracing {
     return budget.run(() => ask({ ...output, ...always }));
   }
 
-  /** A transaction that the node does not know yet is not traced either: it could arrive, and be private, before the next call. */
+  /** Also refuses an unknown transaction, because it could arrive before the next call and be private. */
   async #refusePrivate(hash: string): Promise<void> {
     const found = (await this.#node.call('eth_getTransactionByHash', [hash])) as {
       v: string;

@@ -1,4 +1,4 @@
-/** Asks the doors of a signer, one after the other and again, to open sealed keys. */
+/** Requests the unsealing of keys from a signer's gateways, trying each in turn with retries. */
 import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -14,12 +14,12 @@ const TIMEOUT_MS = 10_000;
 const MAX_ANSWER = 64 * 1024;
 const PAUSE = { firstMs: 250, maxMs: 5_000 };
 
-/** A door said no for good: asking again changes nothing. */
+/** A gateway refused permanently, so retrying is pointless. */
 export class KeyRefusedError extends Error {
   override name = 'KeyRefusedError';
 }
 
-/** No door opened the key in time. */
+/** No gateway unsealed the key in time. */
 export class DoorsAwayError extends Error {
   override name = 'DoorsAwayError';
 }
@@ -33,8 +33,8 @@ export type DoorsParts = {
 };
 
 /**
- * @returns the private key, 32 bytes; it belongs to `sealed.publicKey`
- * @throws KeyRefusedError, DoorsAwayError: both say what the doors answered
+ * @returns the 32-byte private key, verified against `sealed.publicKey`
+ * @throws KeyRefusedError or GatewaysUnavailableError, both with the gateways' responses
  */
 export async function askDoors(doors: readonly string[], sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
   let pause = PAUSE.firstMs;
@@ -74,13 +74,13 @@ async function addressesOf(url: string, failures: string[]): Promise<string[]> {
   }
 }
 
-/** @throws Error that may pass; KeyRefusedError ends everything */
+/** @throws Error for a transient failure, KeyRefusedError for a permanent one */
 async function ask(url: string, address: string, sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
   const { status, text } = await post(url, address, JSON.stringify(sealed), parts);
   const answer = parse(text);
   if (status === 200) return checked(answer.privateKey, sealed);
   const message = `${status} ${answer.error ?? '(no reason given)'}`;
-  // 401: of a door whose authorities are about to change; 404: it does not sign, and another one may
+  // 401 and 404 are retried: that gateway's CAs may be about to rotate, or it does not sign while another does.
   if ([400, 403, 422].includes(status)) {
     throw new KeyRefusedError(`the signer refused to unseal key ${sealed.name}: ${message}`);
   }
@@ -113,7 +113,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
         method: 'POST',
         agent: false,
         timeout: TIMEOUT_MS,
-        // read each time: certificates are renewed while this waits
+        // Read for each request, because certificates can be renewed during the wait.
         ca: readFileSync(tls.organizationCaFile),
         cert: readFileSync(tls.certFile),
         key: readFileSync(tls.keyFile),
@@ -143,7 +143,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
   });
 }
 
-/** A door of this organization; which one does not matter, as the answer proves itself. */
+/** Accepts any gateway of this organization. The returned key is verified against its public key anyway. */
 function wrongDoor(certificate: PeerCertificate, { consortium, organization }: DoorsParts['node']): Error | undefined {
   const own = ['node', 'signer'].map((role) => `URI:quorum-operator://${consortium}/${organization}/${role}/`);
   const names = (certificate.subjectaltname ?? '').split(', ');

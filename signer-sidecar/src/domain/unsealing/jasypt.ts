@@ -1,7 +1,7 @@
 /**
- * What Tessera reads in `ENC(…)`: PBEWithMD5AndDES (PKCS #5 v1.5), 1000 rounds, eight bytes of salt in front, as jasypt's
- * StandardPBEStringEncryptor makes it when it is told nothing else. DES is weak, and Tessera knows no other: so the master
- * secret is made anew at each start, and neither it nor the text leaves the pod's memory.
+ * Tessera's `ENC(…)` format, which is the default of jasypt's StandardPBEStringEncryptor: PBEWithMD5AndDES (PKCS #5
+ * v1.5), 1000 rounds, and an 8-byte salt prefix. DES is weak, but Tessera supports nothing else. The master secret is
+ * therefore regenerated at each start, and neither it nor the ciphertext leaves the pod's memory.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
@@ -16,7 +16,7 @@ export function encryptProperty(text: string, secret: string): string {
   return `ENC(${Buffer.concat([salt, cipher.update(text, 'utf8'), cipher.final()]).toString('base64')})`;
 }
 
-/** @throws Error when it is no `ENC(…)`, or the secret is another one */
+/** @throws Error if the value is not `ENC(…)` or the secret is wrong */
 export function decryptProperty(property: string, secret: string): string {
   const [, encoded] = /^ENC\((.+)\)$/.exec(property.trim()) ?? [];
   if (encoded === undefined) throw new Error('the value is not of the form ENC(…)');
@@ -26,7 +26,7 @@ export function decryptProperty(property: string, secret: string): string {
   return Buffer.concat([decipher.update(bytes.subarray(SALT_BYTES)), decipher.final()]).toString('utf8');
 }
 
-/** PBKDF1 with MD5; OpenSSL 3 has DES only as the triple one, which with three equal keys is the single one. */
+/** PBKDF1 with MD5. OpenSSL 3 offers only triple DES, which equals single DES when all three keys are the same. */
 function derive(secret: string, salt: Buffer): { key: Buffer; iv: Buffer } {
   let hash = createHash('md5')
     .update(Buffer.concat([Buffer.from(secret, 'utf8'), salt]))

@@ -1,4 +1,4 @@
-/** Keys that are sealed, and a door that opens them with a real token, for whom they were sealed and for nobody else. */
+/** Tests that a gateway with a real token unseals Tessera keys only for the TesseraNode that owns them. */
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ import { OPEN_PATH } from './opening.ts';
 const lines: string[] = [];
 const log = pino({ level: 'debug' }, { write: (line: string) => void lines.push(line) });
 
-/** A new X25519 pair, as the operator makes it. */
+/** Generates an X25519 pair as the operator does. */
 function pair(): { privateKey: Buffer; publicKey: string } {
   const privateKey = generateKeyPairSync('x25519').privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
   return { privateKey, publicKey: publicKeyOf(privateKey) };
@@ -57,7 +57,7 @@ function serviceOptions(name: string) {
   return { ...token.options, softhsm, pinFile, tokenLabel, tokenSerial, sessions: 2 };
 }
 
-test('the sealing key is RSA of 3072 bits that decrypts and does nothing else, and never leaves the token', () => {
+test('the sealing key is a non-extractable, decrypt-only RSA-3072 key', () => {
   const { sealing } = token.record.service;
   expect(sealing).toMatchObject({
     kind: 'made',
@@ -86,7 +86,7 @@ describe('the HSM process', () => {
   });
   afterAll(() => hsm.stop());
 
-  test('opens what was sealed with the public half, many at once, beside signatures', async () => {
+  test('unseals many keys concurrently while signing', async () => {
     const keys = Array.from({ length: 16 }, (_, index) => ({ ...pair(), name: `key-${index}` }));
     const signature = hsm.sign(hsm.keys()[0]!.id, Buffer.alloc(32, 1));
     const opened = await Promise.all(
@@ -99,7 +99,7 @@ describe('the HSM process', () => {
     expect((await signature).r).toMatch(/^0x/);
   });
 
-  test('refuses what was sealed for another token, and signs and opens afterwards', async () => {
+  test('refuses a key sealed for another token, and keeps working afterwards', async () => {
     const stranger = generateKeyPairSync('rsa', { modulusLength: 3072 }).publicKey;
     const { privateKey, publicKey } = pair();
     const foreign = sealKey(owner(publicKey), privateKey, stranger.export({ type: 'spki', format: 'pem' }).toString());
@@ -113,12 +113,12 @@ describe('the HSM process', () => {
     await hsm.sign(hsm.keys()[0]!.id, Buffer.alloc(32, 2));
   });
 
-  test('lets what it opens end when it is stopped', async () => {
+  test('finishes pending decryptions when it is stopped', async () => {
     const { privateKey, publicKey } = pair();
     const wrapped = Buffer.from(sealKey(owner(publicKey), privateKey, sealingKey).wrappedKey, 'base64');
     const stopped = await startHsm(serviceOptions('stopped'), log);
     await until(() => stopped.ready());
-    // without an audit entry for a test signature nobody can say whether it is the token that fails
+    // Without an audit entry there is no test signature, so a token failure cannot be ruled out.
     await expect(stopped.unwrap(Buffer.alloc(384))).rejects.toMatchObject({ code: 'NOT_OPENED', retryable: true });
     const opening = Promise.allSettled(Array.from({ length: 16 }, () => stopped.unwrap(wrapped)));
     await stopped.stop();
@@ -126,7 +126,7 @@ describe('the HSM process', () => {
   });
 });
 
-describe('a changed envelope does not open', () => {
+describe('a sealed key envelope', () => {
   const { privateKey, publicKey } = pair();
   const { privateKey: authority, publicKey: rsa } = generateKeyPairSync('rsa', { modulusLength: 3072 });
   const sealed = sealKey(owner(publicKey), privateKey, rsa.export({ type: 'spki', format: 'pem' }).toString());
@@ -137,7 +137,7 @@ describe('a changed envelope does not open', () => {
     return privateDecrypt({ key: authority, padding, oaepHash: 'sha1' }, Buffer.from(sealed.wrappedKey, 'base64'));
   }
 
-  test('unchanged it does', async () => {
+  test('opens when it is unchanged', async () => {
     expect(openKey(sealed, await aes()).equals(privateKey)).toBe(true);
   });
 
@@ -154,12 +154,12 @@ describe('a changed envelope does not open', () => {
     ['ciphertext', { ciphertext: flipped(sealed.ciphertext) }],
     ['nonce', { nonce: flipped(sealed.nonce) }],
     ['tag', { tag: flipped(sealed.tag) }],
-  ])('%s', async (_, change) => {
+  ])('fails to open with a changed %s', async (_, change) => {
     const key = await aes();
     expect(() => openKey({ ...sealed, ...change }, key)).toThrow(SealedKeyError);
   });
 
-  test('nor one whose key is not the one that it names', async () => {
+  test('fails to open when its private key does not match its public key', async () => {
     const lying = sealKey(owner(pair().publicKey), privateKey, rsa.export({ type: 'spki', format: 'pem' }).toString());
     const { privateDecrypt, constants } = await import('node:crypto');
     const key = privateDecrypt(
@@ -215,7 +215,7 @@ describe('POST /v1/tessera-keys/open', () => {
       .map(({ entry }) => JSON.parse(entry))
       .filter(({ purpose }) => purpose.kind === kind);
 
-  test('the service token was tested when it was logged in to, after an audit entry', async () => {
+  test('tests the service token at login, with an audit entry', async () => {
     const tests = (await entries('self-test')).filter(
       ({ verdict }) => verdict.rules[0] === 'health check of the token',
     );
@@ -224,7 +224,7 @@ describe('POST /v1/tessera-keys/open', () => {
     expect(tests[0]).toMatchObject({ account: key!.address.toLowerCase(), keyId: key!.id, method: 'self-test' });
   });
 
-  test('opens the key for its TesseraNode, with an audit entry, and nothing of it in log or audit', async () => {
+  test('unseals the key for its TesseraNode with an audit entry, and never logs the key', async () => {
     const before = (await entries()).length;
     const reply = await ask(sealed, await certificate('tessera', 'alpha-tessera'));
     expect([reply.status, reply.body]).toEqual([200, { privateKey: privateKey.toString('base64') }]);
@@ -241,7 +241,7 @@ describe('POST /v1/tessera-keys/open', () => {
     for (const form of ['base64', 'hex'] as const) expect(written).not.toContain(privateKey.toString(form));
   });
 
-  test('refuses every other certificate, and records who tried', async () => {
+  test("refuses every other certificate, and audits another TesseraNode's attempt", async () => {
     for (const [role, name] of [
       ['tessera', 'other-tessera'],
       ['node', 'alpha-tessera'],
@@ -256,7 +256,7 @@ describe('POST /v1/tessera-keys/open', () => {
     const refused = (await entries()).filter(({ verdict }) => verdict.result === 'refused');
     expect(refused).toHaveLength(1);
     expect(refused[0]).toMatchObject({ who: { subject: 'tessera/other-tessera' } });
-    // another organization's certificate, be it of our authority or of its own
+    // Another organization's certificate, issued by this organization's CA or by its own.
     const wrong = await pki.issue(pki.organization, uri('tessera', 'alpha-tessera', 'bravo'));
     expect((await ask(sealed, wrong)).status).toBe(401);
     const foreign = await createAuthority({ commonName: 'bravo', now: new Date(), days: 1 });
@@ -264,7 +264,7 @@ describe('POST /v1/tessera-keys/open', () => {
     await expect(post(door.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toThrow();
   });
 
-  test('refuses an envelope of another organization or TesseraNode, one that was changed, and what is none', async () => {
+  test('refuses an envelope that is foreign, modified or malformed', async () => {
     const client = await certificate('tessera', 'alpha-tessera');
     expect((await ask({ ...sealed, organization: 'bravo' }, client)).status).toBe(403);
     expect((await ask({ ...sealed, tesseraNode: 'other' }, client)).status).toBe(403);
@@ -289,7 +289,7 @@ describe('POST /v1/tessera-keys/open', () => {
     }
   });
 
-  test('asked for too much, it says how long to wait; another TesseraNode is not held up by that', async () => {
+  test('rate-limits each TesseraNode separately and returns the wait time', async () => {
     const client = await certificate('tessera', 'busy-tessera');
     let reply = await ask('{', client);
     for (let count = 0; count < 80 && reply.status !== 429; count += 1) reply = await ask('{', client);
@@ -297,7 +297,7 @@ describe('POST /v1/tessera-keys/open', () => {
     expect((await ask('{', await certificate('tessera', 'calm-tessera'))).status).toBe(400);
   });
 
-  test('without its HSM it says that it can be asked again; a role that opens keys has nothing else of the port', async () => {
+  test('returns a retryable error without the HSM, and denies the tessera role other endpoints', async () => {
     const { archiveFile } = token.options.softhsm!;
     const config = doorConfig('away');
     config.signer!.service!.hsm.softhsm = {

@@ -1,4 +1,4 @@
-/** Opens sealed keys of transaction managers for their owners: `POST /v1/tessera-keys/open` at the ops port. */
+/** Unseals Tessera keys for their owners: `POST /v1/tessera-keys/open` on the ops port. */
 
 import type { Purpose, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import {
@@ -25,11 +25,14 @@ import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
 
 export const OPEN_PATH = '/v1/tessera-keys/open';
-/** A TesseraNode has 32 keys at most, and a start that fails is tried again: all keys twice at once, then one in five seconds. */
+/**
+ * A TesseraNode has at most 32 keys, and a failed start is retried. The burst covers two starts, followed by one key
+ * per five seconds.
+ */
 const RATE = { perSecond: 0.2, burst: 64, maxKeys: 1_000 };
 
 export interface KeyOpeningParts {
-  /** Of this door. */
+  /** This gateway's organization. */
   readonly organization: string;
   /** Label of the service token, for the audit log. */
   readonly tokenLabel: string;
@@ -57,10 +60,10 @@ export class KeyOpening {
   }
 
   /**
-   * Opens a key for the transaction manager that it was sealed for. Its audit entry is committed before the token is asked.
-   * @param caller whose certificate was verified
+   * Unseals a key for the Tessera that it was sealed for. The audit entry is committed before the token is called.
+   * @param caller the identity of a verified client certificate
    * @returns the private key, 32 bytes in base64
-   * @throws RpcError 400, 403, 422, 429; 503 can be retried
+   * @throws RpcError with status 400, 403, 422 or 429, or a retryable 503
    */
   async open(caller: CertificateIdentity, body: string): Promise<{ privateKey: string }> {
     try {
@@ -99,7 +102,8 @@ export class KeyOpening {
       this.#parts.log.info({ tesseraNode: caller.name, name, publicKey }, 'unsealed a Tessera key');
       return answer;
     } catch (error) {
-      // one answer to a key that another token wrapped and to one that was changed: what failed tells something of the key
+      // Use the same error for another token's key and a modified one, because the difference would leak information
+      // about the key.
       throw error instanceof SealedKeyError ? keyNotOpened(error) : error;
     } finally {
       aesKey.fill(0);
@@ -133,7 +137,7 @@ export class KeyOpening {
   }
 }
 
-/** @throws RpcError 400 that names the fields and none of their values */
+/** @throws RpcError 400 that names the invalid fields but not their values */
 function parse(body: string): SealedKey {
   let input: unknown;
   try {

@@ -1,4 +1,4 @@
-/** The container that gives a transaction manager its keys, against doors that are real TLS servers. */
+/** Tests the init container that provides Tessera's keys, against stand-in gateways on real TLS servers. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
@@ -61,7 +61,7 @@ const leaf = (role: string, name: string, of = authority) =>
 type Answer = { status: number; body: object };
 const opens: Answer = { status: 200, body: { privateKey: raw.toString('base64') } };
 
-/** A door that gives its answers in turn, the last one again and again. */
+/** Starts a stand-in gateway that returns these responses in order and then repeats the last one. */
 async function doorOf(answers: Answer[], role = 'node', of = authority): Promise<{ url: string; asked: string[] }> {
   const { certificatePem, keyPem } = await leaf(role, 'a-door', of);
   const asked: string[] = [];
@@ -102,7 +102,7 @@ const written = () => {
   }
 };
 
-test('a door opens the key: the files are what Tessera reads, for owner and group, and nothing of it is in the log', async () => {
+test("writes an unsealed key in Tessera's format with mode 0440, and does not log it", async () => {
   const { url, asked } = await doorOf([opens]);
   await provideKeys(config([url]), log);
   expect(asked).toEqual([`POST /v1/tessera-keys/open ${readFileSync(join(folder, 'first.json'), 'utf8')}`]);
@@ -114,10 +114,10 @@ test('a door opens the key: the files are what Tessera reads, for owner and grou
   expect(written().map((name) => statSync(join(folder, 'run', name)).mode & 0o777)).toEqual([0o440, 0o440]);
   expect(lines).not.toEqual([]);
   expect(lines.join('')).not.toContain(raw.toString('base64'));
-  await provideKeys(config([url]), log); // another start in the same pod
+  await provideKeys(config([url]), log); // a restart in the same pod
 });
 
-test('doors that are away, do not sign or have no HSM are asked again, and one after the other', async () => {
+test('retries each gateway in turn while they are down, do not sign or lack an HSM', async () => {
   const noHsm = { status: 503, body: { error: 'the HSM does not open keys now', retryable: true } };
   const busy = { status: 429, body: { error: 'too many keys were asked for' } };
   const unsigned = await doorOf([{ status: 404, body: { error: 'this door does not sign' } }]);
@@ -127,23 +127,27 @@ test('doors that are away, do not sign or have no HSM are asked again, and one a
   expect(lines.join('')).toMatch(/ECONNREFUSED.*does not sign.*does not open keys now/);
 });
 
-describe('no key is written, and the error begins with its reason', () => {
+describe('failures', () => {
   test.each<[string, () => Promise<TesseraKeysConfigInput>, RegExp]>([
-    ['no door is there', async () => config(['https://127.0.0.1:1']), /^DoorsAway: .*first.*ECONNREFUSED/],
-    ['a host that has no name', async () => config(['https://nobody.invalid:9443']), /^DoorsAway: .*nobody\.invalid/],
+    ['no gateway is listening', async () => config(['https://127.0.0.1:1']), /^DoorsAway: .*first.*ECONNREFUSED/],
     [
-      'the door refuses',
+      'the host name does not resolve',
+      async () => config(['https://nobody.invalid:9443']),
+      /^DoorsAway: .*nobody\.invalid/,
+    ],
+    [
+      'the gateway refuses',
       async () => config([(await doorOf([{ status: 422, body: { error: 'does not open with this token' } }])).url]),
       /^KeyRefused: .*first: 422 does not open/,
     ],
     [
-      'the door answers with another key',
+      'the gateway returns another key',
       async () =>
         config([(await doorOf([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }])).url]),
       /^DoorsAway: .*different key/,
     ],
     [
-      'a door of another authority',
+      "the gateway's certificate is from another CA",
       async () => {
         const stranger = await createAuthority({ commonName: 'x', now: new Date(), days: 1 });
         return config([(await doorOf([opens], 'node', stranger)).url]);
@@ -151,12 +155,12 @@ describe('no key is written, and the error begins with its reason', () => {
       /^DoorsAway: .*certificate/,
     ],
     [
-      'something of the organization that is no door',
+      "the server's certificate is not a gateway's",
       async () => config([(await doorOf([opens], 'tessera')).url]),
       /^DoorsAway: .*certificate .*organization/,
     ],
     [
-      'the sealed file is gone',
+      'the sealed file is missing',
       async () => {
         rmSync(join(folder, 'first.json'));
         return config(['https://127.0.0.1:1']);
@@ -164,7 +168,7 @@ describe('no key is written, and the error begins with its reason', () => {
       /^KeyMissing: .*first\.json.*ENOENT/,
     ],
     [
-      'the sealed file is of another key',
+      'the sealed file holds another key',
       async () => {
         const other = generateKeyPairSync('x25519').privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
         const sealed = sealKey({ ...owner, publicKey: publicKeyOf(other) }, other, sealingKey);
@@ -174,29 +178,29 @@ describe('no key is written, and the error begins with its reason', () => {
       /^KeyInvalid: \S+first\.json .* \S{43}=$/,
     ],
     [
-      'the sealed file is none',
+      'the sealed file is malformed',
       async () => {
         writeFileSync(join(folder, 'first.json'), '{"v":1}');
         return config(['https://127.0.0.1:1']);
       },
       /^KeyInvalid: .*wrappedKey/,
     ],
-  ])('%s', async (_, make, message) => {
+  ])('writes no key and reports the reason when %s', async (_, make, message) => {
     const made = tesseraKeysConfigSchema.parse(await make());
     await expect(provideKeys(made, log)).rejects.toThrow(message);
     expect(written()).toEqual([]);
   });
 
-  test('the volume cannot be written', async () => {
+  test('reports NotWritten when the volume is not writable', async () => {
     writeFileSync(join(folder, 'run'), 'not a folder');
     await expect(provideKeys(config(['https://127.0.0.1:1']), log)).rejects.toThrow(/^NotWritten: .*EEXIST/);
-    // a full volume is told of in the same way
+    // A full volume is reported in the same way.
     const full = config([], { directory: '/dev/full', keys: [] });
     await expect(provideKeys(full, log)).rejects.toThrow(/^NotWritten: /);
   });
 });
 
-test('a key of a plain Secret, in Development', async () => {
+test('writes a key from a plain Secret and checks it against its public key', async () => {
   const file = join(folder, 'plain');
   writeFileSync(file, `${raw.toString('base64')}\n`);
   const key = { name: 'first', publicKey, source: 'secretRef' as const, privateKeyFile: file };
@@ -216,8 +220,8 @@ test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tesse
   );
 });
 
-describe('the password of a database', () => {
-  test('is in the configuration as Tessera reads it, under a master secret of this start alone', async () => {
+describe('the database password', () => {
+  test("is encrypted into Tessera's configuration with a new master secret at each start", async () => {
     const template = { jdbc: { url: 'jdbc:postgresql://db/tessera', username: 'tessera' }, peer: [] };
     writeFileSync(join(folder, 'template.json'), JSON.stringify(template));
     writeFileSync(join(folder, 'password'), 'p@ss wörd\n');
@@ -242,13 +246,13 @@ describe('the password of a database', () => {
     await expect(provideKeys(config([], { keys: [], credentials }), log)).rejects.toThrow(/^CredentialsMissing: /);
   });
 
-  test('encryption agrees with what jasypt 1.9.2 has made, by its own command', () => {
+  test('encryption is compatible with the output of the jasypt 1.9.2 command', () => {
     expect(decryptProperty('ENC(kmRyn5KQFd+M5hWMZEey1A==)', 'voipsecretz')).toBe('Tgi$912');
     expect(decryptProperty(encryptProperty('x', 'y'), 'y')).toBe('x');
   });
 });
 
-test('a configuration that is wrong names its fields', () => {
+test('names the invalid fields of a configuration', () => {
   writeFileSync(join(folder, 'config.json'), '{"node":{},"keys":[{"name":"A","source":"hsmSealed"}]}');
   expect(() => readTesseraKeysConfig(join(folder, 'config.json'))).toThrow(/node\.name.*keys\.0\.name/);
 });

@@ -1,4 +1,4 @@
-/** Writes Tessera's key files to memory before it starts. */
+/** Writes Tessera's key files to a memory volume before Tessera starts. */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { readPasswordFile } from '../../base/password-file.ts';
 import { askDoors, DoorsAwayError, KeyRefusedError } from './doors.ts';
 import { encryptProperty } from './jasypt.ts';
 
-/** Why the keys are not there, in a word for programs: what the container ends with begins with it. */
+/** A machine-readable failure reason, which starts the container's termination message. */
 export type KeysProblem =
   | 'KeyRefused'
   | 'DoorsAway'
@@ -19,7 +19,7 @@ export type KeysProblem =
   | 'CredentialsMissing'
   | 'NotWritten';
 
-/** Nothing of a key is in its text. */
+/** The message never contains key material. */
 export class KeysError extends Error {
   override name = 'KeysError';
   readonly problem: KeysProblem;
@@ -30,7 +30,7 @@ export class KeysError extends Error {
   }
 }
 
-/** Writes keys, and configuration and master secret where they are asked for. @throws KeysError */
+/** Writes the key files and, if configured, Tessera's configuration and master secret. @throws KeysError */
 export async function provideKeys(config: TesseraKeysConfig, log: Logger): Promise<void> {
   const until = performance.now() + config.patienceSeconds * 1_000;
   ensureFolder(config.directory);
@@ -117,7 +117,10 @@ function readKeyFile(file: string): Buffer {
   }
 }
 
-/** Tessera's format of a key file without a password: it lies in memory, and its encryption would need one beside it. */
+/**
+ * Builds Tessera's unlocked key file. The file stays in memory, and encrypting it would need a password stored next to
+ * it.
+ */
 function keyFile(privateKey: Buffer): Buffer {
   return Buffer.from(JSON.stringify({ type: 'unlocked', data: { bytes: privateKey.toString('base64') } }));
 }
@@ -141,7 +144,7 @@ function writeCredentials(credentials: NonNullable<TesseraKeysConfig['credential
   log.info({ configFile }, 'wrote the configuration to the in-memory volume, with the database password encrypted');
 }
 
-/** A file that was left by a start before is replaced; group: Tessera's, which is the volume's. */
+/** Replaces any file left by an earlier start. The file is readable by the volume's group, which is Tessera's. */
 function write(file: string, content: Buffer): void {
   try {
     rmSync(file, { force: true });

@@ -1,4 +1,4 @@
-/** A signer whose database is away when its door starts: a real token, a real Postgres. */
+/** Tests a gateway that starts while its database is down, with a real token and a real Postgres. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';
@@ -25,7 +25,7 @@ afterAll(async () => {
   rmSync(token.directory, { recursive: true, force: true });
 });
 
-/** A container of the pod starts; the one before has ended. */
+/** Simulates a container restart in the same pod. */
 async function restart(): Promise<void> {
   await door?.stop();
   const pinFile = join(token.directory, 'service-pin');
@@ -54,7 +54,7 @@ async function serviceTokenReady(): Promise<boolean> {
   return /^quorum_signer_service_hsm_ready 1$/m.test(text);
 }
 
-test('the service token of a container that starts again is logged in without it', async () => {
+test('logs in to the service token after a container restart while the database is down', async () => {
   await restart();
   await until(serviceTokenReady);
   await postgres.kill();

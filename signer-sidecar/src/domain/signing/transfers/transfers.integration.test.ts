@@ -1,4 +1,4 @@
-/** Transfers over REST: two doors over TLS, one Postgres, one account, a real EVM and a real token. */
+/** Tests REST transfers with two gateways over TLS, one Postgres, one account, a real EVM and a real token. */
 import { randomUUID } from 'node:crypto';
 import { getAddress, Interface, Wallet } from 'ethers';
 import { pino } from 'pino';
@@ -40,7 +40,7 @@ const hsms: MemoryHsm[] = [];
 const stores: Store[] = [];
 const doors: RunningDoor[] = [];
 let account: string;
-/** Another user of the chain, who owns nothing and pays nothing. */
+/** Another account on the chain, which needs no funds. */
 const stranger = new Wallet(`0x${'51'.repeat(32)}`);
 
 const scopes = 'rpc://eth_*';
@@ -55,7 +55,7 @@ const send = async (body: object, options: { door?: number; user?: string; key?:
 const get = async (path: string, user = 'alice', scope = scopes): Promise<Reply> =>
   post(doors[0]!.ports.door, pki, '', { method: 'GET', path, token: await tokens(user, scope) });
 
-/** Sends a transaction of the stranger's and waits until it is in a block. */
+/** Sends a transaction from the other account and waits until it is mined. */
 async function strangers(to: string | undefined, data: string): Promise<{ contractAddress: string }> {
   const nonce = Number(await chain.rpc('eth_getTransactionCount', [stranger.address, 'pending']));
   const raw = await stranger.signTransaction({
@@ -125,7 +125,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     for (const hsm of hsms) hsm.before = undefined;
   });
 
-  test('moves tokens, answers with the receipt, and shows how it went', async () => {
+  test('moves tokens, returns the receipt and records the history', async () => {
     const address = await newToken(1_000n);
     const { status, body, headers } = await send({ amount: '400', receiver, token: getAddress(address) });
     expect(status).toBe(200);
@@ -141,7 +141,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect((await get(`/v1/transactions/${body.hash}`)).body.id).toBe(body.id);
   });
 
-  test('units of the token: as many digits as its contract says', async () => {
+  test("accepts token units up to the contract's decimals", async () => {
     const address = await newToken(10_000_000n);
     const moved = await send({ amount: '1.25', amountUnits: 'token', receiver, token: address });
     expect(moved.body).toMatchObject({ state: 'mined', amount: '1250000' });
@@ -150,7 +150,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect((await send({ amount: '1.5', receiver, token: address })).body.title).toMatch(/^amount: .*amountUnits/);
   });
 
-  test('too little: an error, nothing signed and no nonce used', async () => {
+  test('refuses insufficient funds without signing or using a nonce', async () => {
     const address = await newToken(100n);
     const before = { signatures: signed(), nonce: await nextNonce() };
     const { status, body } = await send({ amount: '101', receiver, token: address });
@@ -164,7 +164,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect({ signatures: signed(), nonce: await nextNonce() }).toEqual(before);
   });
 
-  test('many at once at two doors never overspend a token, and use it up', async () => {
+  test('concurrent transfers at two gateways spend a token balance exactly', async () => {
     const address = await newToken(1_000n);
     const before = { signatures: signed(), nonce: await nextNonce() };
     const replies = await Promise.all(
@@ -185,7 +185,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     });
   });
 
-  test('many at once never overspend the coin; what JSON-RPC sends counts, too', async () => {
+  test('concurrent transfers never overdraw the native coin, counting JSON-RPC sends', async () => {
     await chain.rpc('anvil_setBalance', [account, '0x64']);
     const rpcToken = await tokens('bob', scopes);
     const sent = await post(
@@ -211,11 +211,11 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
       'custom error',
     ],
     ['silent', { kind: 'silent' }, 'no reason given'],
-  ] as const)('a transfer that reverts in its block says why: %s', async (mode, revert, text) => {
+  ] as const)('reports the reason of a transfer that reverts in its block: %s', async (mode, revert, text) => {
     const address = await newToken(100n);
     let paused = false;
     for (const hsm of hsms) {
-      // after all that is asked before signing
+      // Change the token's mode after all checks that precede signing.
       hsm.before = async () => {
         if (!paused) await strangers(address, token.encodeFunctionData('setMode', [tokenModes[mode]]));
         paused = true;
@@ -230,7 +230,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect((await get(path)).body).toMatchObject({ state: 'mined', receipt: { status: 'reverted' }, revert });
   });
 
-  test('what would revert, or be refused without reverting, is found before anything is signed', async () => {
+  test('refuses a transfer that would revert or return false, before signing', async () => {
     const address = await newToken(100n);
     await strangers(address, token.encodeFunctionData('setMode', [tokenModes.custom]));
     const before = signed();
@@ -243,7 +243,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect(signed()).toBe(before);
   });
 
-  test('a token that moves nothing and says yes is not believed', async () => {
+  test('reports not_moved when a token returns true without a transfer', async () => {
     const address = await newToken(100n);
     await strangers(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
     const { status, body } = await send({ amount: '1', receiver, token: address, wait: 30 });
@@ -280,14 +280,14 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect((await get('/v1/transactions', user)).body.transactions).toEqual(polled.toReversed());
   });
 
-  test('the same request with the same key is one transfer; another one is refused', async () => {
+  test('deduplicates a request by its idempotency key, and refuses the key for a different request', async () => {
     const address = await newToken(100n);
     const key = randomUUID();
     const body = { amount: '60', receiver, token: address, wait: 30 };
     const [first, second] = await Promise.all([send(body, { key }), send(body, { key, door: 1 })]);
     expect([first.status, second.status]).toEqual([200, 200]);
     expect(second.body.id).toBe(first.body.id);
-    // there are no 60 left, and none are needed
+    // The remaining balance is below 60, but a repeated request needs no funds.
     expect((await send(body, { key })).body.id).toBe(first.body.id);
     expect(await tokenBalance(address, receiver)).toBe(60n);
     const other = await send({ ...body, amount: '1' }, { key });
@@ -306,7 +306,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     [{ amount: '1', receiver, account: 'savings' }, 'account'],
     [{ amount: '1', receiver, wait: 61 }, 'wait'],
     [{ amount: '1', receiver, gas: '1' }, 'gas'],
-  ])('a wrong body is refused by field: %j', async (body, field) => {
+  ])('refuses the invalid body %j and names the field', async (body, field) => {
     const before = signed();
     const reply = await send(body);
     expect(reply.status).toBe(400);
@@ -315,12 +315,12 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect(signed()).toBe(before);
   });
 
-  test('an address without a token contract is no token', async () => {
+  test('refuses a token address that has no token contract', async () => {
     const reply = await send({ amount: '1', receiver, token: `0x${'99'.repeat(20)}` });
     expect(JSON.parse(reply.text)).toMatchObject({ status: 422, reason: 'not_a_token', field: 'token' });
   });
 
-  test('a transaction is seen by its owner and by administrators; lists have pages', async () => {
+  test('shows a transaction only to its owner and administrators, and paginates lists', async () => {
     const address = await newToken(100n);
     const ids: string[] = [];
     for (const amount of ['1', '2', '3']) {
@@ -351,7 +351,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect((await get('/v1/transactions?state=lost&limit=0', 'carol')).status).toBe(400);
   });
 
-  test('one that is given up while its sender waits is not said to have moved nothing: it may be in a block after all', async () => {
+  test('reports outcome_unknown for a transfer that is abandoned while the caller waits', async () => {
     const address = await newToken(100n);
     await chain.rpc('evm_setIntervalMining', [0]);
     try {
@@ -371,7 +371,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect(await tokenBalance(address, receiver)).toBe(1n);
   });
 
-  test('accounts, and the description of all this', async () => {
+  test('serves the account list and the OpenAPI document', async () => {
     expect((await get('/v1/accounts')).body).toEqual({
       chainId: CHAIN_ID,
       accounts: [{ name: 'default', address: account }],
