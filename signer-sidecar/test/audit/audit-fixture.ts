@@ -1,4 +1,4 @@
-/** Logs to verify, made without a database. For tests only. */
+/** Builds audit logs for verification tests, without a database. */
 
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import {
@@ -17,7 +17,7 @@ import type { Queries } from '../../src/adapters/store/store.ts';
 
 export const KEY = new SigningKey(`0x${'77'.repeat(32)}`);
 
-/** Builds an export line by line, as `exportAudit` orders it. */
+/** Builds an export line by line, in the order of `exportAudit`. */
 export class TestLog {
   readonly lines: string[] = [];
   readonly checkpoints: SignedCheckpoint[] = [];
@@ -47,7 +47,7 @@ export class TestLog {
     this.#add({ writer, sequence, hash }, canonicalJson({ entry, hash }));
   }
 
-  /** An entry as the first version of the sidecar wrote it. */
+  /** Appends an entry in format 1. */
   formerEntry(writer: string): void {
     const { sequence, hash: previous } = this.#heads.get(writer) ?? { sequence: 0, hash: GENESIS };
     const entry = JSON.stringify({ action: 'transaction', subject: 'alice' });
@@ -89,14 +89,14 @@ export class TestLog {
     return signed;
   }
 
-  /** The lines, also those that no checkpoint covers. */
+  /** Returns all lines, including those that no checkpoint covers. */
   end(): string[] {
     this.#flush();
     return this.lines;
   }
 }
 
-/** The lines of an export back in the tables that they came from, which anybody may change from then on. */
+/** Inserts the lines of an export into the audit tables, and leaves their protective triggers disabled. */
 export async function restore(store: Queries, lines: readonly string[]): Promise<void> {
   await store.query('ALTER TABLE audit DISABLE TRIGGER ALL');
   await store.query('ALTER TABLE audit_checkpoints DISABLE TRIGGER ALL');

@@ -1,18 +1,18 @@
-/** Looks for a secret wherever one could have been left. For tests only. */
+/** Searches bytes, files and processes for leaked secrets. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A place, and what stands there. */
+/** A place where a secret was found. */
 export interface Found {
   place: string;
-  /** In which form: as it is, or encoded. */
+  /** The encoding in which it was found. */
   form: string;
 }
 
-/** The forms in which a secret could stand somewhere. */
+/** Returns the encodings in which a secret could appear. */
 function forms(secret: string): [string, Buffer][] {
   const bytes = Buffer.from(secret);
-  // base64 of a longer text has one of three forms, by where the secret begins in it; their ends differ and are cut off
+  // Base64 has three forms, by the secret's offset in the text. Their ends depend on the context and are trimmed.
   const base64 = [0, 1, 2].map((shift) => {
     const text = Buffer.concat([Buffer.alloc(shift), bytes])
       .toString('base64')
@@ -42,7 +42,7 @@ export function searchBytes(place: string, content: Buffer, secrets: readonly st
   );
 }
 
-/** All files below a folder; files that go away meanwhile are passed over. */
+/** Searches all files below a directory, skipping those that are deleted meanwhile. */
 export function searchFiles(folder: string, secrets: readonly string[]): { found: Found[]; files: number } {
   const found: Found[] = [];
   let files = 0;
@@ -61,7 +61,7 @@ export function searchFiles(folder: string, secrets: readonly string[]): { found
   return { found, files };
 }
 
-/** Environment and arguments of every process of this machine that can be read. */
+/** Searches the environment and arguments of every readable process on this host. */
 export function searchProcesses(secrets: readonly string[]): { found: Found[]; processes: number } {
   const found: Found[] = [];
   let processes = 0;
@@ -70,7 +70,7 @@ export function searchProcesses(secrets: readonly string[]): { found: Found[]; p
       try {
         found.push(...searchBytes(`/proc/${pid}/${file}`, readFileSync(`/proc/${pid}/${file}`), secrets));
       } catch {
-        // it has ended, or is somebody else's
+        // The process has exited or belongs to another user.
       }
     }
     processes += 1;

@@ -1,4 +1,4 @@
-/** An organization with a real SoftHSM token, its HSM process, a database, and no user yet. For tests only. */
+/** An organization with a real SoftHSM token, its HSM process and a database, but no users yet. */
 import { rmSync } from 'node:fs';
 import pino, { type Logger } from 'pino';
 import { type HsmTuning, startHsm } from '../../src/adapters/hsm/client.ts';
@@ -21,14 +21,14 @@ import { makeTestToken, type TestToken } from '../token/softhsm-fixture.ts';
 export const TEST_PIN = '48151623';
 export const ISSUER = 'https://login.alpha.example';
 
-/** Passwords cost as little as tests can bear; the full count is tried through doors (door.integration.test.ts). */
+/** Uses few PBKDF2 iterations, for speed. door.integration.test.ts covers the production count. */
 const quick: Partial<HsmTuning> = {
   restartFirstMs: 20,
   restartMaxMs: 100,
   pingIntervalMs: 200,
   passwordIterations: 1_000,
 };
-/** What tests may do wrong without waiting. */
+/** Throttle limits high enough that tests are never delayed. */
 export const lenient: ThrottleOptions = {
   free: { user: 1_000, address: 1_000 },
   firstSeconds: 1,
@@ -53,12 +53,12 @@ interface SidecarOptions {
   node?: string;
   throttle?: ThrottleOptions;
   log?: Logger;
-  /** Where SoftHSM's token is unpacked. */
+  /** Directory into which SoftHSM's token is unpacked. */
   directory?: string;
   now?: () => number;
 }
 
-/** One sidecar: its HSM process and services. Several may share a database and a token. */
+/** One gateway's HSM process and credential services. Several may share a database and a token. */
 export class TestSidecar {
   readonly hsm: AccountHsm;
   readonly organization: Organization;
@@ -82,7 +82,7 @@ export class TestSidecar {
     return TestSidecar.startWith({ ...plain, softhsm: { ...softhsm!, directory } }, store, options);
   }
 
-  /** With any token; a PIN file in the options is left out. */
+  /** Starts with any token. A PIN file in the options is ignored. */
   static async startWith({ pinFile: _, ...hsmOptions }: HsmOptions, store: Store, options: SidecarOptions = {}) {
     const logged: string[] = [];
     const log = options.log ?? pino({ level: 'debug' }, { write: (line: string) => logged.push(line) });
@@ -106,12 +106,12 @@ export class TestSidecar {
     return new TestSidecar(hsm, organization, logged);
   }
 
-  /** How often the token was asked whether a PIN is right. */
+  /** Returns the number of login attempts on the token. */
   logins(): number {
     return this.logged.filter((line) => line.includes('logging in to token')).length;
   }
 
-  /** How often a key was derived from a password. */
+  /** Returns the number of key derivations from passwords. */
   derivations(): number {
     return this.logged.filter((line) => line.includes('deriving a key')).length;
   }

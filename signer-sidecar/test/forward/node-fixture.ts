@@ -5,15 +5,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { WebSocket, WebSocketServer } from 'ws';
 
-/** A test double of a node: the one EVM of a test behind an address of its own, which can fail in the ways nodes do. */
+/** Stand-in for a node: a proxy to the test's chain, with its own address and injectable failures. */
 export class TestNode {
-  /**
-   * `swallows`: a raw transaction is answered with a hash, and is nowhere. `dies`: one is in a block, and the node gone before it answers.
-   */
+  /** `swallows` returns a hash for a raw transaction but drops it. `dies` mines it, then exits without a response. */
   mode: 'well' | 'hangs' | 'swallows' | 'dies' = 'well';
-  /** What it says the last block's number is, less than it is. */
+  /** Subtracted from the block numbers that eth_getBlockByNumber returns. */
   blocksBehind = 0;
-  /** It has imported no later block. */
+  /** The last block that this node has imported. */
   height = Number.POSITIVE_INFINITY;
   readonly methods: string[] = [];
   readonly #target: string;
@@ -29,7 +27,7 @@ export class TestNode {
     return `http://127.0.0.1:${this.#port}`;
   }
 
-  /** Starts, on the port it had before. */
+  /** Starts the server, on the same port after a restart. */
   async start(): Promise<void> {
     const server = createServer((request, response) => void this.#answer(request, response));
     const sockets = new WebSocketServer({ server });
@@ -55,7 +53,7 @@ export class TestNode {
     this.#server = server;
   }
 
-  /** Ends as a killed process does. */
+  /** Resets all connections, as a killed process would. */
   kill(): void {
     this.#server?.close();
     for (const socket of this.#sockets) socket.resetAndDestroy();

@@ -1,4 +1,4 @@
-/** A door on loopback with everything around it: certificates, an issuer of tokens, a real EVM. For tests only. */
+/** Fixtures for a gateway on loopback: certificates, a token issuer and a real EVM. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ export const AUDIENCE = 'quorum-operator:demo:alpha';
 export const ISSUER = 'https://login.alpha.example';
 export const nodeUri = (role: string, organization = 'alpha') => `quorum-operator://demo/${organization}/${role}/x`;
 
-/** The organization's and the operator's CA, and the door's certificate in files as kubelet mounts them. */
+/** The organization's and the operator's CAs, and the gateway's certificate files as kubelet mounts them. */
 export class TestPki {
   readonly directory = mkdtempSync(join(tmpdir(), 'quorum-door-'));
   readonly organization: Authority;
@@ -50,7 +50,7 @@ export class TestPki {
     return join(this.directory, name);
   }
 
-  /** Puts a new certificate of the door in place. */
+  /** Writes a new gateway certificate and key. */
   async renewServer(): Promise<void> {
     const { certificatePem, keyPem } = await this.issue(this.organization, nodeUri('node'));
     writeFileSync(this.file('tls.key'), keyPem);
@@ -86,7 +86,7 @@ export class TestPki {
 
 export type TokenMaker = (subject: string, scope: string, changes?: Record<string, unknown>) => Promise<string>;
 
-/** An issuer with one ES256 key. */
+/** Creates an issuer with one ES256 key. */
 export async function makeIssuer(): Promise<{ config: DoorConfigInput['issuers']; token: TokenMaker }> {
   const { publicKey, privateKey } = await generateKeyPair('ES256', { extractable: true });
   const key = { ...(await exportJWK(publicKey)), kid: 'one', alg: 'ES256' } as { kty: 'EC' };
@@ -97,14 +97,14 @@ export async function makeIssuer(): Promise<{ config: DoorConfigInput['issuers']
   return { config: [{ issuer: ISSUER, audience: AUDIENCE, jwks: { keys: [key] } }], token };
 }
 
-/** The program itself, not its launcher, so that a signal reaches it. */
+/** Resolves the binary instead of its npm launcher, so that signals reach it. */
 function anvilBinary(): string {
   const machine = process.arch === 'x64' ? 'amd64' : process.arch;
   const found = createRequire(import.meta.url).resolve(`@foundry-rs/anvil-${process.platform}-${machine}/package.json`);
   return join(dirname(found), 'bin', 'anvil');
 }
 
-/** anvil: a real EVM that makes a block a second (with `--no-mining`: when it is told to), with gas for nothing, as a consortium has it. */
+/** anvil, a real EVM, with free gas as in a consortium. Mines a block per second, or on demand with `--no-mining`. */
 export class TestChain {
   readonly url: string;
   readonly #process: ChildProcess;
@@ -114,7 +114,7 @@ export class TestChain {
     this.#process = process;
   }
 
-  /** @param hardfork `istanbul` is what GoQuorum with privacy has: legacy transactions only */
+  /** @param hardfork `istanbul` matches GoQuorum with privacy, which has only legacy transactions */
   static async start(hardfork: string, more: string[] = []): Promise<TestChain> {
     const flags = [
       '--port',
@@ -129,7 +129,7 @@ export class TestChain {
     ];
     const free = ['--gas-price', '0', ...(hardfork === 'london' ? ['--block-base-fee-per-gas', '0'] : [])];
     const process = spawn(anvilBinary(), [...flags, ...free, ...more], { stdio: ['ignore', 'pipe', 'ignore'] });
-    // a test that fails before its clean-up leaves no process behind
+    // Kill anvil even if a test fails before its cleanup.
     globalThis.process.once('exit', () => process.kill('SIGKILL'));
     let output = '';
     const port = await new Promise<string>((resolve, reject) => {
@@ -163,7 +163,7 @@ export class TestChain {
   }
 }
 
-/** A configuration with ports chosen by the system. */
+/** Builds a gateway configuration with ephemeral ports. */
 export function testConfig(pki: TestPki, changes: Partial<DoorConfigInput>): DoorConfig {
   const any = { host: '127.0.0.1', port: 0 };
   const input: DoorConfigInput = {
@@ -204,7 +204,7 @@ export function tokenSigner(
   return testSigner({ name: 'default', address, keyId: id }, { hsm, ...changes });
 }
 
-/** An unmodified ethers provider that talks to the door with a token, and a session to sign with. */
+/** Creates an unmodified ethers provider for the gateway, with a JWT and optionally a session. */
 export function provider(port: number, pki: TestPki, token: string, session?: string): JsonRpcProvider {
   const connection = new FetchRequest(`https://localhost:${port}/`);
   connection.setHeader('authorization', `Bearer ${token}`);
@@ -218,7 +218,7 @@ export interface Reply {
   status: number;
   headers: IncomingHttpHeaders;
   text: string;
-  // biome-ignore lint/suspicious/noExplicitAny: answers of every form are looked at
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect responses of any shape
   body: any;
 }
 
@@ -232,7 +232,7 @@ export interface Send {
   agent?: Agent;
 }
 
-/** One HTTPS request by hand. What is not a string is sent as JSON. */
+/** Sends one HTTPS request. A body that is not a string or Buffer is sent as JSON. */
 export function post(port: number, pki: TestPki, body: unknown, send: Send = {}): Promise<Reply> {
   const { token, headers, method = 'POST', path = '/', client, agent } = send;
   const text = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
@@ -271,9 +271,9 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
 }
 
 /**
- * Bootstraps the organization with the account token's PIN and opens a session for its first administrator. Retries while the
- * gateway starts.
- * @param token of a user with the scope signer:admin
+ * Bootstraps the organization with the account token's PIN and opens a session for its first administrator. Retries
+ * while the gateway starts.
+ * @param token JWT with the scope signer:admin
  * @returns the session's secret
  */
 export async function beginAndOpen(port: number, pki: TestPki, token: string, pin: string): Promise<string> {
@@ -296,7 +296,7 @@ export async function beginAndOpen(port: number, pki: TestPki, token: string, pi
 
 export const rpc = (method: string, params: unknown = [], id: unknown = 1) => ({ jsonrpc: '2.0', id, method, params });
 
-/** Waits until `check` is true, looking often. */
+/** Polls until `check` is true. */
 export async function until(check: () => boolean | Promise<boolean>, timeoutMs = 50_000): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!(await check())) {

@@ -12,11 +12,11 @@ interface Call {
 
 export const SENT_HASH = `0x${'ab'.repeat(32)}`;
 
-/** A test double of a node whose answers have the size that a call asks for, with `{ bytes }` or `{ text }` as its first parameter. */
+/** Stand-in for a node whose result is set by the call's first parameter: `{ bytes }` or `{ text }`. */
 export class SizedNode {
-  /** Calls with `{ held: true }` are answered after this. */
+  /** Calls with `{ held: true }` wait for this promise. */
   gate: Promise<unknown> = Promise.resolve();
-  /** Calls that have come to the gate. */
+  /** Number of calls that have reached the gate. */
   held = 0;
   /** The WebSocket of each subscription, by id. */
   readonly subscriptions = new Map<unknown, WebSocket>();

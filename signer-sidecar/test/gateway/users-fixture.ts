@@ -1,9 +1,9 @@
-/** Users of a door, enrolled as people are: one begins with the PIN, invites the others, all open sessions. For tests only. */
+/** Enrolls users at a gateway through the REST API: bootstrap with the PIN, invitations and sessions. */
 import { beginAndOpen, ISSUER, post, type Reply, type TestPki, type TokenMaker, until } from './door-fixture.ts';
 
 const PASSWORD = 'correct horse battery staple';
 
-/** What a user's programs need. */
+/** A user's credentials. */
 export interface TestUser {
   subject: string;
   token: string;
@@ -24,7 +24,7 @@ export class TestUsers {
     this.#administrator = administrator;
   }
 
-  /** @param pin of the account token */
+  /** @param pin the account token's PIN */
   static async begin(port: number, pki: TestPki, token: TokenMaker, pin: string): Promise<TestUsers> {
     const subject = 'adele';
     const bearer = await token(subject, 'signer:admin rpc://eth_*');
@@ -36,7 +36,7 @@ export class TestUsers {
     return this.#administrator;
   }
 
-  /** @param at port of the door that does it; any of the organization's will do */
+  /** @param at port of any of the organization's gateways */
   async enrol(subject: string, scope = 'rpc://eth_* rpc://net_*', at = this.#port): Promise<TestUser> {
     const { token: admin, session: opened } = this.#administrator;
     const { code } = await this.#post(at, '/v1/users', { issuer: ISSUER, subject }, admin, opened);
@@ -49,7 +49,7 @@ export class TestUsers {
   async #post(port: number, path: string, body: object, token: string, session?: string) {
     const headers: Record<string, string> = session === undefined ? {} : { 'quorum-session': session };
     let reply: Reply | undefined;
-    // a busy machine says 503, with nothing done
+    // A busy host may return 503, which is safe to retry.
     await until(async () => {
       reply = await post(port, this.#pki, body, { path, token, headers });
       return reply.status !== 503;

@@ -1,4 +1,4 @@
-/** A load that is known, for what is asked of it afterwards, on a network of either kind. For tests only. */
+/** Sends a fixed set of transactions, so that ledger reports can be checked against known counts. */
 
 import { bytes, encode, integer } from '@quorum-operator/common/ethereum/rlp.ts';
 import { type HDNodeWallet, keccak256, SigningKey, Transaction } from 'ethers';
@@ -6,7 +6,7 @@ import { CREATE, REVERT } from './ledger-fixture.ts';
 
 const CHAIN_ID = 83210;
 
-/** What both have. */
+/** The interface that a GoQuorum network and its stand-in share. */
 export interface Network {
   readonly nodes: readonly { key: { address: string; publicKey: string }; httpPort: number; wsPort: number }[];
   call<T>(node: Network['nodes'][0], method: string, params?: readonly unknown[]): Promise<T>;
@@ -19,7 +19,7 @@ export interface Network {
 
 export type Senders = Readonly<Record<'alice' | 'bob' | 'carol', HDNodeWallet>>;
 
-/** As a private transaction is signed: over the hash without chain id, v 37 or 38, data is the digest of a payload. */
+/** Signs a private transaction: the hash omits the chain ID, v is 37 or 38, and the data is a payload digest. */
 function privateTransaction(key: SigningKey, nonce: number, to: string | null): string {
   const fields = [
     integer(nonce),
@@ -34,8 +34,8 @@ function privateTransaction(key: SigningKey, nonce: number, to: string | null): 
 }
 
 /**
- * 5 public transactions of Alice, 2 of Bob; 3 private ones of Bob; of Carol contracts: 2 public, 1 that fails, 1 private. Resolves
- * when all are in blocks.
+ * Sends 5 public transactions from Alice; 2 public and 3 private ones from Bob; and from Carol 2 public contracts, 1
+ * failing and 1 private. Resolves when all are mined.
  */
 export async function sendKnownLoad(network: Network, { alice, bob, carol }: Senders): Promise<void> {
   const [node] = network.nodes as [Network['nodes'][0]];

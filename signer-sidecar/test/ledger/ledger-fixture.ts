@@ -1,4 +1,4 @@
-/** A chain under the test's control, an observer of it, and what it wrote. For tests only. */
+/** A manually mined chain, and an observer whose output tests can inspect. */
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { type ChainClient, Upstream } from '../../src/adapters/geth/upstream.ts';
@@ -12,7 +12,7 @@ import { TestChain } from '../gateway/door-fixture.ts';
 
 export const silent = pino({ level: 'silent' });
 
-/** anvil that mines when told to, with any account as sender. */
+/** anvil that mines on demand and accepts any account as sender. */
 export class ManualChain {
   readonly anvil: TestChain;
   readonly client: Upstream;
@@ -28,12 +28,12 @@ export class ManualChain {
     return chain;
   }
 
-  /** Account number `index`. */
+  /** Returns a deterministic address for `index`. */
   static account(index: number): string {
     return `0x${(index + 0xa000).toString(16).padStart(40, '0')}`;
   }
 
-  /** @param to null: the data creates a contract */
+  /** @param to null creates a contract from `data` */
   async send(from: string, to: string | null, data = '0x'): Promise<string> {
     const transaction = { from, data, gas: '0x100000', gasPrice: '0x0', ...(to === null ? {} : { to }) };
     return (await this.anvil.rpc('eth_sendTransaction', [transaction])) as string;
@@ -53,9 +53,9 @@ export class ManualChain {
   }
 }
 
-/** Creates a contract of one byte. */
+/** Creation code of a one-byte contract. */
 export const CREATE = '0x600160005360016000f3';
-/** Reverts, so that nothing is created. */
+/** Creation code that reverts. */
 export const REVERT = '0x60006000fd';
 
 export interface TestObserver {
@@ -63,7 +63,7 @@ export interface TestObserver {
   registry: Registry;
   lines: Record<string, unknown>[];
   texts: string[];
-  /** Turns until nothing is left to do. */
+  /** Steps the observer until it has no work left. */
   settle(): Promise<void>;
   metric(name: string, labels?: Record<string, string>): Promise<number | undefined>;
 }
@@ -115,7 +115,7 @@ export function observe(
   };
 }
 
-/** The sum of a metric's series that have these labels; undefined: there is none. */
+/** Sums the series of a metric that have these labels. Returns undefined if there are none. */
 export async function metricOf(
   registry: Registry,
   name: string,

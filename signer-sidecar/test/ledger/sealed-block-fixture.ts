@@ -1,6 +1,6 @@
 /**
- * QBFT blocks with real seals, made of nothing but keys: what a GoQuorum network would have made, for tests where none can be had.
- * The encoding is written apart from `header.ts`, with ethers, so that the two check each other. For tests only.
+ * Builds QBFT blocks with real seals from keys alone, for tests without GoQuorum. The encoding uses ethers and is
+ * independent of `header.ts`, so that the two check each other.
  */
 import { concat, encodeRlp, getBytes, getCreateAddress, keccak256, SigningKey, Transaction, toBeHex } from 'ethers';
 import type { RpcHeader } from '../../src/domain/ledger/header.ts';
@@ -9,7 +9,7 @@ import { REVERT } from './ledger-fixture.ts';
 const ISTANBUL = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';
 const zeros = (bytes: number) => `0x${'00'.repeat(bytes)}`;
 const quantity = (value: number | bigint) => `0x${value.toString(16)}`;
-/** An integer as RLP has it: no leading zeros. */
+/** Encodes an integer for RLP, without leading zeros. */
 const integer = (value: number | bigint) => (BigInt(value) === 0n ? '0x' : toBeHex(value));
 
 export interface SealedTransaction {
@@ -21,24 +21,27 @@ export interface SealedTransaction {
   readonly v: string;
 }
 
-/** What a block is made of. */
+/** The inputs of a block. */
 export interface Sealable {
   readonly number: number;
   readonly parentHash: string;
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly timestamp: number;
   readonly proposer: string;
   readonly validators: readonly string[];
   readonly vote?: { readonly recipient: string; readonly authorize: boolean } | undefined;
   readonly round: number;
-  /** Keys of those who commit. */
+  /** Keys of the committing validators. */
   readonly committers: readonly SigningKey[];
   readonly transactions: readonly SealedTransaction[];
 }
 
 export type SealedBlock = RpcHeader & { readonly transactions: readonly SealedTransaction[] };
 
-/** A header with its hash and its seals (consensus/istanbul/qbft/engine of GoQuorum: the hash leaves out round and seals, a seal the seals). */
+/**
+ * Builds a sealed header as GoQuorum does (consensus/istanbul/qbft/engine). The block hash omits the round and the
+ * seals; the sealed digest omits only the seals.
+ */
 export function sealBlock(of: Sealable): SealedBlock {
   const vote = of.vote === undefined ? [] : [of.vote.recipient, of.vote.authorize ? '0xff' : '0x00'];
   const extra = (round: string, seals: string[]) => encodeRlp([zeros(32), [...of.validators], vote, round, seals]);
@@ -80,7 +83,9 @@ export function sealBlock(of: Sealable): SealedBlock {
   };
 }
 
-/** A signed legacy transaction as GoQuorum shows it; v of 37 and 38 is its mark of a private one, and no chain id. */
+/**
+ * Decodes a signed legacy transaction as GoQuorum reports it. A v of 37 or 38 marks it private and is not a chain ID.
+ */
 export function readTransaction(raw: string): SealedTransaction {
   const { to, nonce, data, signature, hash, from } = Transaction.from(raw);
   const v = signature!.networkV ?? BigInt(signature!.v);
@@ -93,7 +98,7 @@ export function readTransaction(raw: string): SealedTransaction {
   return { ...shown, from: `0x${keccak256(`0x${key.slice(4)}`).slice(-40)}` };
 }
 
-/** Its receipt: what is given to nobody creates a contract, unless it is the code that reverts. */
+/** Builds a receipt. A transaction without `to` creates a contract, unless its code is `REVERT`. */
 export function receiptOf(transaction: SealedTransaction, block: SealedBlock): object {
   const { hash, from, to, nonce, input } = transaction;
   const failed = to === null && input === REVERT;
@@ -110,7 +115,7 @@ export function receiptOf(transaction: SealedTransaction, block: SealedBlock): o
   };
 }
 
-/** A validator's or member's key. */
+/** Generates a node key. */
 export function sealingKey(): { signing: SigningKey; address: string; publicKey: string } {
   const signing = new SigningKey(keccak256(getBytes(crypto.getRandomValues(new Uint8Array(32)))));
   const publicKey = signing.publicKey.slice(4);

@@ -1,7 +1,7 @@
 /**
- * A QBFT network without GoQuorum: nodes that answer JSON-RPC on loopback, one chain among them whose blocks are really
- * sealed by the validators that run. Turns, rounds and halts are QBFT's: a validator that is down costs a round, and below the
- * quorum there is no block. What it is not: a consensus between processes, or an EVM. For tests only.
+ * Stand-in for a QBFT network: JSON-RPC servers on loopback that share one chain, sealed by the running validators. As
+ * in QBFT, a validator that is down costs a round, and the chain halts below the quorum. It has neither a consensus
+ * protocol nor an EVM.
  */
 
 import { createServer, type Server } from 'node:http';
@@ -20,7 +20,7 @@ import {
 
 export interface SealedNode {
   readonly key: ReturnType<typeof sealingKey>;
-  /** JSON-RPC, WebSocket and metrics are on one port. */
+  /** JSON-RPC, WebSocket and metrics share one port. */
   readonly httpPort: number;
   readonly wsPort: number;
   readonly metricsPort: number;
@@ -30,9 +30,9 @@ export interface SealedNode {
 export interface SealedChainOptions {
   readonly validators: number;
   readonly members?: number;
-  /** Of a block. */
+  /** Block period. */
   readonly periodMs: number;
-  /** Of the first round; each further one takes twice as long. */
+  /** Timeout of the first round. It doubles with each further round. */
   readonly requestTimeoutMs: number;
 }
 
@@ -79,7 +79,7 @@ export class SealedChain {
     return chain;
   }
 
-  /** Starts a node that does not run. */
+  /** Starts a stopped node. */
   async run(node: SealedNode): Promise<void> {
     const server = createServer(async (request, response) => {
       if (request.url?.startsWith('/debug/metrics')) return void response.end(this.#metrics(node));
@@ -161,7 +161,7 @@ export class SealedChain {
     }
   }
 
-  /** Round-robin: the one after the last proposer, and one further each round. */
+  /** Returns the round-robin proposer: the validator after the last proposer, advancing by one per round. */
   #turn(round: number): string {
     const last = this.#validators.indexOf(this.#blocks.at(-1)!.miner);
     return this.#validators[(last + 1 + round) % this.#validators.length]!;
@@ -194,7 +194,7 @@ export class SealedChain {
     return vote && { recipient: vote[0], authorize: vote[1] };
   }
 
-  /** More than half of the validators: the set is another one from the next block on. */
+  /** Counts a vote. A majority changes the validator set from the next block on. */
   #count(voter: string, { recipient, authorize }: { recipient: string; authorize: boolean }): void {
     const voters = this.#tally.get(recipient) ?? new Set();
     this.#tally.set(recipient, voters.add(voter));

@@ -1,4 +1,7 @@
-/** The gateway's memory budget and its limits on WebSockets. e2e/src/goquorum/gateway-memory measures the process under load. */
+/**
+ * Tests the gateway's memory budget and WebSocket limits. e2e/src/goquorum/gateway-memory measures the process under
+ * load.
+ */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -14,7 +17,7 @@ const MIB = 1024 * 1024;
 const node = new SizedNode();
 let pki: TestPki;
 let gateway: RunningDoor;
-/** Has no node, and forwards to `gateway`. */
+/** A gateway without a node, which forwards to `gateway`. */
 let forwarder: RunningDoor;
 let [alice, bob]: string[] = [];
 
@@ -77,7 +80,7 @@ async function connect(token = alice!) {
   return { socket, ask, next };
 }
 
-/** Leaves only the reserve of the answers' pool. */
+/** Fills the response memory pool up to its reserve. Returns a function that releases it. */
 function fillPool(): () => void {
   const charge = answerMemory.open('others');
   charge.force(66 * MIB);
@@ -87,25 +90,25 @@ function fillPool(): () => void {
 describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   ['HTTP', async (body) => (await http(body)).body],
   ['a WebSocket', async (body) => (await (await connect()).ask(body))[0]],
-])('over %s', (_, ask) => {
-  test('the steps of a batch share 32 MiB', async () => {
+])('memory limits over %s', (_, ask) => {
+  test('limits all steps of a batch to 32 MiB in total', async () => {
     const steps = Array.from({ length: 5 }, () => [logs(10 * MIB), rpc('eth_accounts')]).flat();
     expect(count(await ask([send, ...steps]))).toEqual({ ok: 9, answer_too_large: 2 });
   });
 
-  test('text beyond ASCII and large ids arrive unchanged in a large answer', async () => {
+  test('preserves non-ASCII text and large IDs in a large response', async () => {
     const text = 'é€😀'.repeat(100_000);
     const [answer, other] = await ask([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
     expect([answer.id, answer.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
   });
 
-  test('a send keeps its answer beside a read that is too large', async () => {
+  test('returns the result of a send when a read in the same batch is too large', async () => {
     const answers = await ask([send, logs(33 * MIB), send]);
     expect(outcomes(answers)).toEqual(['ok', 'answer_too_large', 'ok']);
     expect([answers[0].result, answers[2].result]).toEqual([SENT_HASH, SENT_HASH]);
   });
 
-  test('with a full pool, a large read is refused as retryable, and small reads and large sends work', async () => {
+  test('refuses a large read as retryable while the pool is full, and serves small reads and large sends', async () => {
     const release = fillPool();
     const large = rpc('eth_sendRawTransaction', [`0x${'00'.repeat(MIB)}`]);
     const answers = await ask([logs(MIB), large, logs(100_000)]).finally(release);
@@ -113,11 +116,11 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
     expect(answers[0].error.data.retryable).toBe(true);
   });
 
-  test('a body whose JSON values would fill the heap is refused before it is parsed', async () => {
+  test('refuses a body with too many JSON values before parsing it', async () => {
     expect(outcomes(await ask(rpc('eth_accounts', Array(1_000_000).fill({}))))).toEqual(['too_large']);
   });
 
-  test("bodies in flight count against their user's share", async () => {
+  test("counts bodies in flight against their user's share", async () => {
     const gate = Promise.withResolvers<void>();
     [node.gate, node.held] = [gate.promise, 0];
     const body = rpc('txpool_status', [{ held: true }, 'x'.repeat(4.5 * MIB)]);
@@ -131,7 +134,7 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   });
 });
 
-test("another gateway's refusal reaches the user, and does not mark its node as down", async () => {
+test("passes on another gateway's memory refusal without marking its node as down", async () => {
   const release = fillPool();
   const replies = await Promise.all([logs(MIB), [logs(MIB)], send].map((body) => http(body, alice, forwarder)));
   release();
@@ -139,7 +142,7 @@ test("another gateway's refusal reaches the user, and does not mark its node as 
   expect([replies[0]!.status, replies[0]!.headers['retry-after']]).toEqual([503, '1']);
 });
 
-test('a send does not wait behind reads that occupy all connections to the node', async () => {
+test('does not queue a send behind reads that occupy all connections to the node', async () => {
   const gate = Promise.withResolvers<void>();
   [node.gate, node.held] = [gate.promise, 0];
   const { ask } = await connect();
@@ -149,18 +152,18 @@ test('a send does not wait behind reads that occupy all connections to the node'
   expect(count(await reads)).toEqual({ ok: 70 });
 });
 
-test('the private payloads of a batch are charged one by one', async () => {
+test('charges the private payloads of a batch one by one', async () => {
   const { body } = await http(Array(3).fill(rpc('eth_getQuorumPayload', [{ bytes: 12 * MIB }])));
   expect(outcomes(body)).toEqual(['ok', 'ok', 'answer_too_large']);
 });
 
-test('the node gets no further log query of a batch whose budget is spent', async () => {
+test("stops forwarding a batch's log queries once its budget is spent", async () => {
   [node.gate, node.held] = [Promise.resolve(), 0];
   const { body } = await http(Array(20).fill(rpc('eth_getLogs', [{ bytes: 12 * MIB, held: true }])));
   expect([count(body), node.held]).toEqual([{ answer_too_large: 20 }, 3]);
 });
 
-test('an unfinished body and an unfinished WebSocket message are charged until their clients leave', async () => {
+test('charges an unfinished body or WebSocket message until the client disconnects', async () => {
   const options = { ca: pki.organization.certificatePem, headers: { authorization: `Bearer ${alice}` } };
   const upload = request(`https://localhost:${gateway.ports.door}`, { ...options, method: 'POST', agent: false });
   upload.on('error', () => undefined).write(Buffer.alloc(2 * MIB, ' '));
@@ -169,20 +172,20 @@ test('an unfinished body and an unfinished WebSocket message are charged until t
   upload.destroy();
 });
 
-test("a WebSocket whose unfinished message exceeds the user's share is closed with 1013", async () => {
+test("closes a WebSocket with 1013 when its unfinished message exceeds the user's share", async () => {
   const clients = await Promise.all(Array.from({ length: 4 }, () => connect()));
   for (const { socket } of clients) socket.send(Buffer.alloc(4 * MIB, ' '), { fin: false });
   expect(await Promise.race(clients.map(async ({ socket }) => (await once(socket, 'close'))[0]))).toBe(1013);
 });
 
-describe('events', () => {
+describe('subscription events', () => {
   async function subscriber() {
     const client = await connect();
     const [{ result: id }] = await client.ask(rpc('eth_subscribe', ['newHeads']));
     return { ...client, id: id as string };
   }
 
-  test('behind an answer of 24 MiB are delivered, and the WebSocket stays open', async () => {
+  test('are delivered after a 24 MiB response, and the WebSocket stays open', async () => {
     const { socket, ask, next, id } = await subscriber();
     socket.pause();
     socket.send(JSON.stringify(logs(24 * MIB)));
@@ -196,7 +199,7 @@ describe('events', () => {
     expect(outcomes(await ask(send))).toEqual(['ok']);
   });
 
-  test('beyond 32 MiB unread close the WebSocket, after the answer to its send', async () => {
+  test('close the WebSocket above 32 MiB unread, after the response to a pending send', async () => {
     const { socket, next, id } = await subscriber();
     const gate = Promise.withResolvers<void>();
     [node.gate, node.held] = [gate.promise, 0];
@@ -216,7 +219,7 @@ describe('events', () => {
   });
 });
 
-test('pings are answered', async () => {
+test('answers the latest of several pings', async () => {
   const { socket } = await connect();
   const pongs: string[] = [];
   socket.on('pong', (payload) => pongs.push(`${payload}`));
@@ -224,7 +227,7 @@ test('pings are answered', async () => {
   await until(() => pongs.at(-1) === 'c');
 });
 
-test("a user's 8 pending filters are shared by HTTP and WebSockets, and a WebSocket's end with it", async () => {
+test("shares a user's 8 pending filters between HTTP and WebSockets, and frees them on close", async () => {
   const pending = rpc('eth_newPendingTransactionFilter');
   const { result: overHttp } = (await http(pending)).body;
   onTestFinished(async () => void (await http(rpc('eth_uninstallFilter', [overHttp]))));
@@ -237,7 +240,7 @@ test("a user's 8 pending filters are shared by HTTP and WebSockets, and a WebSoc
   expect(count(await (await connect()).ask(...Array(8).fill(pending)))).toEqual({ ok: 7, too_many_filters: 1 });
 });
 
-test('a WebSocket has 256 subscriptions, also from concurrent calls and batches', async () => {
+test('limits a WebSocket to 256 subscriptions, even with concurrent calls and batches', async () => {
   const subscribe = rpc('eth_subscribe', ['newHeads']);
   const { ask } = await connect();
   const answers = (await ask(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))).flat();
@@ -247,7 +250,7 @@ test('a WebSocket has 256 subscriptions, also from concurrent calls and batches'
   expect(count(await ask(subscribe, subscribe))).toEqual({ ok: 1, too_many_subscriptions: 1 });
 });
 
-test("a user has three quarters of the gateway's 4,096 subscriptions, until their WebSockets close", async () => {
+test("limits a user to three quarters of the gateway's 4,096 subscriptions, and frees them on close", async () => {
   const batch = Array(100).fill(rpc('eth_subscribe', ['newHeads']));
   const subscribe = async (token?: string) => (await (await connect(token)).ask(batch, batch)).flat();
   const all = await Promise.all(Array.from({ length: 16 }, () => subscribe()));
@@ -258,7 +261,7 @@ test("a user has three quarters of the gateway's 4,096 subscriptions, until thei
   expect(count(await subscribe())).toEqual({ ok: 200 });
 });
 
-test('criteria above 64 KiB are refused in filters and subscriptions', async () => {
+test('refuses criteria above 64 KiB in filters and subscriptions', async () => {
   const criteria = { address: Array(1_500).fill(`0x${'11'.repeat(20)}`) };
   const answers = await (await connect()).ask(
     rpc('eth_newFilter', [criteria]),
@@ -267,7 +270,7 @@ test('criteria above 64 KiB are refused in filters and subscriptions', async () 
   expect(outcomes(answers)).toEqual(['invalid_params', 'invalid_params']);
 });
 
-test('a WebSocket call above the limit of requests in flight is refused under its own id', async () => {
+test('refuses a WebSocket call above the concurrency limit under its own ID', async () => {
   const gate = Promise.withResolvers<void>();
   node.gate = gate.promise;
   const { socket, next } = await connect();

@@ -1,4 +1,4 @@
-/** The description of the REST interface (OpenAPI 3.1), made from the routes and their schemas. */
+/** Generates the OpenAPI 3.1 document from the REST routes and their schemas. */
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { operationDetails } from './openapi-operations.ts';
@@ -17,7 +17,7 @@ const problemSchema = z
 
 type Json = Record<string, unknown>;
 
-/** Collects schemas that have a name, so that each stands in the document once. */
+/** Collects named schemas, so that each appears in the document once. */
 class Components {
   readonly schemas: Json = {};
 
@@ -43,7 +43,7 @@ class Components {
   }
 }
 
-/** References within a schema become references within the document. */
+/** Rewrites a schema's local `$defs` references to the document's components. */
 function relinked(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(relinked);
   if (typeof value !== 'object' || value === null) return value;
@@ -56,7 +56,7 @@ function relinked(value: unknown): unknown {
   );
 }
 
-/** @param routes all of them, whatever serves them */
+/** @param routes all routes, including those that only some gateways serve */
 export function openApiDocument(routes: readonly RestRoute[]): Json {
   const components = new Components();
   const problem = components.of(problemSchema, 'output');
@@ -142,7 +142,7 @@ function operation(definition: RestRoute, components: Components, problem: Json)
 
 const jsonContent = (schema: Json) => ({ content: { 'application/json': { schema } } });
 
-/** An object's JSON Schema, with descriptions for the properties that have none. */
+/** Adds descriptions from `fields` to the properties of an object's JSON Schema that have none. */
 function described(schema: Json, fields: Record<string, string>): Json {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties as Record<string, Json>).map(([name, property]) => [
@@ -152,7 +152,7 @@ function described(schema: Json, fields: Record<string, string>): Json {
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 
-/** One parameter for each property of an object's JSON Schema. */
+/** Converts each property of an object's JSON Schema to a parameter. */
 function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Json[] {
   const { properties = {}, required = [] } = object as { properties?: Record<string, Json>; required?: string[] };
   return Object.entries(properties).map(([name, { description, ...schema }]) => ({
@@ -164,7 +164,7 @@ function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Js
   }));
 }
 
-/** `POST /v1/users/{id}/password` is postUsersByIdPassword. */
+/** Derives an operation ID: `POST /v1/users/{id}/password` becomes `postUsersByIdPassword`. */
 function operationId(method: string, path: string): string {
   const parts = path.split('/').slice(2);
   const words = parts.map((part) => {
@@ -174,7 +174,7 @@ function operationId(method: string, path: string): string {
   return method.toLowerCase() + words.join('');
 }
 
-/** GET /v1/openapi.json; describes itself, too. */
+/** Builds the route `GET /v1/openapi.json`, which describes `others` and itself. */
 export function openApiRoute(others: readonly RestRoute[]): RestRoute {
   let document: Json | undefined;
   const own: RestRoute = {

@@ -1,14 +1,14 @@
-/** Messages on their way to one WebSocket client, in order. Each stays charged to the gateway's memory until it has been read. */
+/** Ordered queue of messages to one WebSocket client. Each stays charged to the memory budget until it is read. */
 import type { WebSocket } from 'ws';
 import { MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
 import type { Charge, MemoryPool } from '../../base/memory-pool.ts';
 import type { Body } from './dispatch.ts';
 import { IDLE_MS, lengthOf, overdueAt, partsOf, type Reader } from './unread.ts';
 
-/** Bytes in the socket at a time. TLS copies what it is given, and a ping must not wait behind a large message. */
+/** Maximum bytes handed to the socket at a time. TLS copies them, and a ping must not wait behind a large message. */
 const WINDOW_BYTES = 256 * 1024;
 
-/** Roughly what the objects of a queued message take. */
+/** Estimated memory overhead of a queued message. */
 const MESSAGE_BYTES = 256;
 
 interface Message {
@@ -23,7 +23,7 @@ interface Message {
 
 export class Outbox {
   readonly #client: WebSocket;
-  /** Two charges, so that an event behind a large answer still counts as small. */
+  /** Separate charges, so that an event behind a large response still counts as small. */
   readonly #answers: Charge;
   readonly #events: Charge;
   readonly #idle: NodeJS.Timeout;
@@ -51,7 +51,7 @@ export class Outbox {
     return this.#first !== undefined;
   }
 
-  /** Never refuses: the room was taken while the answer was read. */
+  /** Queues a response. Never refuses, because its memory was reserved while it was read from the node. */
   answer(body: Body, onSent: () => void): void {
     if (this.#client.readyState !== this.#client.OPEN) return;
     const parts = partsOf(body);
@@ -59,7 +59,7 @@ export class Outbox {
     this.#queue(parts, this.#answers, onSent);
   }
 
-  /** @returns `backlog` if the client has too many unread events, `memory` if the gateway has no room */
+  /** @returns `backlog` if the client has too many unread events, `memory` if the memory budget is exhausted */
   event(bytes: Buffer): 'queued' | 'backlog' | 'memory' {
     if (this.#client.readyState !== this.#client.OPEN) return 'queued';
     if (this.#events.bytes + bytes.length > MAX_ANSWER_BYTES) return 'backlog';

@@ -3,13 +3,13 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { type Charge, CLIENT_GRACE_MS, SMALL_BYTES } from '../../base/memory-pool.ts';
 
-/** Header and mask of a ping or pong. */
+/** Size of the header and mask of a ping or pong. */
 const CONTROL_FRAME_BYTES = 6;
 
 /**
- * Call it when the WebSocket is open, so that `ws` gets each chunk first.
+ * Must be called after the WebSocket has opened, so that `ws` gets each chunk first.
  * @param socket the WebSocket's connection
- * @param onRefused called once, when the message has no room. Reading has stopped, and the WebSocket must be closed.
+ * @param onRefused called once if a message exceeds the budget. Reading has stopped, and the caller must close.
  */
 export function chargePartialMessages(
   webSocket: WebSocket,
@@ -35,7 +35,7 @@ export function chargePartialMessages(
   });
   webSocket.on('close', () => charge.release());
   socket.on('data', ({ length }: Buffer) => {
-    // A fragment keeps its whole chunk in memory. What follows a complete message in its chunk is not counted.
+    // A fragment keeps its whole chunk in memory. Bytes after a complete message in the same chunk are not counted.
     const isPartial = !completed && length > controlBytes && webSocket.readyState !== webSocket.CLOSED;
     [controlBytes, completed] = [0, false];
     if (!isPartial) return;

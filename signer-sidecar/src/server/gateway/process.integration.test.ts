@@ -1,4 +1,4 @@
-/** The real program as a process of its own: killed in the worst moment, stopped politely, searched for secrets. */
+/** Tests the gateway as a real process: crash recovery, graceful shutdown and secret leaks. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixtu
 
 const main = fileURLToPath(new URL('../../main.ts', import.meta.url));
 
-/** A node that takes eth_sendRawTransaction and never answers, until it is told to pass everything on. */
+/** Proxy for a node that never responds to eth_sendRawTransaction while `holding` is set. */
 class HoldingNode {
   readonly server: Server;
   readonly seen: string[] = [];
@@ -43,7 +43,7 @@ class HoldingNode {
   }
 }
 
-describe.skipIf(postgresBinaries() === undefined)('the door as a process', () => {
+describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
@@ -107,7 +107,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
   const send = (method: string, fields: object) =>
     post(port, pki, rpc(method, [fields]), { token: bearer, headers: { 'quorum-session': session! } });
 
-  test('killed between storing and sending: sent after the restart, mined once', async () => {
+  test('resends a transaction after a kill between storing and sending, and mines it once', async () => {
     await run();
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}` };
     const lost = send('eth_sendTransaction', fields).catch(() => 'cut off');
@@ -127,7 +127,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     user.destroy();
   });
 
-  test('probes answer with status codes alone; SIGTERM ends it with 0; no secret is in its output or arguments', async () => {
+  test('serves bare probe statuses, exits with 0 on SIGTERM, and leaks no secret in output or arguments', async () => {
     for (const [path, status] of [
       ['/livez', 200],
       ['/readyz', 200],
@@ -144,7 +144,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     );
     for (const text of seen) expect(text).not.toBe('');
     child!.kill('SIGTERM');
-    const [code] = (await once(child!, 'close')) as [number]; // after its output was read to the end
+    const [code] = (await once(child!, 'close')) as [number]; // `close` fires after all output has been read.
     expect(code).toBe(0);
     expect(output).toContain('"stopped"');
     for (const text of [output, ...seen]) {
@@ -154,7 +154,7 @@ describe.skipIf(postgresBinaries() === undefined)('the door as a process', () =>
     }
   });
 
-  test('a configuration that cannot be used ends it with 1 and says why', async () => {
+  test('exits with 1 and a reason for invalid arguments or configuration', async () => {
     for (const [args, why] of [
       [['door', '--config', '/nowhere/door.json'], '/nowhere/door.json: ENOENT'],
       [['door'], /--config FILE .*missing/],

@@ -1,4 +1,4 @@
-/** Charges request bodies to the gateway's memory, from their first byte until they are answered (ADR 0042). */
+/** Charges request bodies to the gateway's memory budget, from their first byte until the response (ADR 0042). */
 import type { IncomingMessage } from 'node:http';
 import { readBody } from '../../base/body.ts';
 import { bodyTooComplex, memoryExhausted } from '../../base/errors.ts';
@@ -6,13 +6,13 @@ import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
-/** Size limit of one body, whatever `maxBodyBytes` says. */
+/** Hard size limit of one body, regardless of `maxBodyBytes`. */
 export const MAX_BODY_COST = 12 * MIB;
 
 /** Memory estimate for one parsed value. 5 MiB of `{},` become 100 MiB of objects. */
 const VALUE_BYTES = 64;
 
-/** Apart from the answers' pool, so that large answers cannot keep a large transaction out. */
+/** Creates the pool for request bodies. It is separate, so that large responses cannot block a large transaction. */
 export function bodyMemory(): MemoryPool {
   return new MemoryPool({ limit: 16 * MIB, reserve: 8 * MIB });
 }

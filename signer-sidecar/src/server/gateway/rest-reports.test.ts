@@ -47,7 +47,7 @@ async function signed(text: string): Promise<SignedReport> {
   return (await route!.handle(request)).body as SignedReport;
 }
 
-test('the statement says who asked, of whom and when; an audit entry comes before the signature', async () => {
+test('signs a statement of the requester and organization, after writing the audit entry', async () => {
   const answer = await signed(report);
   expect(answer.statement).toMatchObject({
     organization: 'alpha',
@@ -64,7 +64,7 @@ test('the statement says who asked, of whom and when; an audit entry comes befor
   });
 });
 
-test('another text, another statement, another signature: each is found', async () => {
+test('detects a changed report, statement or signature', async () => {
   const answer = await signed(report);
   expect(reportFault(answer, digestOf(`${report} `))).toMatch(
     new RegExp(`${digestOf(`${report} `)}.*${digestOf(report)}`),
@@ -91,7 +91,7 @@ test('another text, another statement, another signature: each is found', async 
   }
 });
 
-test('nothing but its own scope permits it, and it takes a digest and nothing else', () => {
+test('requires exactly the scope reports:sign and a body with only a digest', () => {
   for (const scope of ['signer:admin', 'rpc://*_*', 'reports:*']) {
     const identity = { ...auditor, scopes: new Scopes([scope]) } as never;
     expect(() => checkScope(route!, { identity }, '/v1/reports/sign')).toThrow();
@@ -101,7 +101,7 @@ test('nothing but its own scope permits it, and it takes a digest and nothing el
   }
 });
 
-test('while the service token is not logged in, nothing is signed and the answer says so', async () => {
+test('returns hsm_unavailable while the service token is not logged in', async () => {
   const [locked] = reportRoutes({ audit: audit as never, node: 'n', chainConfig: { chainId: 1 } as never }, 'alpha', {
     ...key,
     name: () => undefined,

@@ -1,4 +1,4 @@
-/** REST about reports: the organization's signature under what an auditor files. */
+/** REST route that signs an auditor's report on behalf of the organization. */
 
 import { type ReportStatement, reportDigest, type SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
 import { z } from 'zod';
@@ -9,7 +9,7 @@ import type { CheckpointKey } from '../../domain/audit/checkpoints.ts';
 import { auditEntry } from '../../domain/audit/entry.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 
-/** The scope of whoever may put the organization's signature under a report; it permits nothing else. */
+/** Scope for signing reports. It permits nothing else. */
 const SIGN_SCOPE = 'reports:sign';
 
 const signBody = z.strictObject({
@@ -30,7 +30,10 @@ const signedAnswer = z
   })
   .meta({ id: 'SignedReport' });
 
-/** @param key of the service token; it signs a statement with a domain of its own, so never a transaction or a checkpoint */
+/**
+ * @param key the service token's key; statements have their own signing domain, so none can pass as a transaction or
+ * checkpoint
+ */
 export function reportRoutes(
   context: Pick<SignerContext, 'audit' | 'node' | 'chainConfig'>,
   organization: string,

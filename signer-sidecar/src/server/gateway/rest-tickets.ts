@@ -1,4 +1,4 @@
-/** REST about tickets: for WebSockets whose client can set no header. */
+/** REST routes for tickets, which authenticate WebSocket clients that cannot set headers. */
 import { z } from 'zod';
 import { invalidRequest } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';

@@ -1,4 +1,4 @@
-/** REST about transfers, transactions and accounts. */
+/** REST routes for transfers, transactions and accounts. */
 import { z } from 'zod';
 import {
   type Owner,
@@ -94,7 +94,6 @@ const accountsAnswer = z
   })
   .meta({ id: 'Accounts' });
 
-/** Routes that a signer has beside those for users and sessions. */
 export function transferRoutes(context: SignerContext): RestRoute[] {
   return [
     route<TransferBody>({
@@ -148,7 +147,7 @@ const isAdministrator = ({ scopes }: Identity) => scopes.has(ADMIN_SCOPE);
 
 async function oneTransaction(context: SignerContext, { params, caller }: RestRequest): Promise<RestAnswer> {
   const found = await asked(() => transactionById(context.store, params.id!));
-  // somebody else's is not told from one that does not exist
+  // Another user's transaction is indistinguishable from one that does not exist.
   if (found === undefined || !(isAdministrator(caller.identity) || owns(caller.identity, found.owner))) {
     throw noSuchTransaction();
   }
@@ -167,7 +166,7 @@ function owns({ issuer, subject }: Identity, owner: Owner): boolean {
   return owner.issuer === issuer && owner.subject === subject;
 }
 
-/** Found out when it is asked for; a node that is away leaves it out. */
+/** Adds the revert reason, determined on demand. Omits it if the node is unavailable. */
 async function withRevert({ chain }: SignerContext, transaction: TransactionView): Promise<object> {
   const { hash, receipt } = transaction;
   if (receipt?.status !== 'reverted' || transaction.private) return transaction;

@@ -26,7 +26,7 @@ const thrown = (work: () => unknown): RpcError => {
   throw new Error('nothing was thrown');
 };
 
-test('a route is found by method and path, with what stands in the place of names', () => {
+test('matches a route by method and path, and extracts path parameters', () => {
   expect(router.match('GET', '/v1/things/a-1')).toEqual({ route: get, params: { id: 'a-1' } });
   expect(thrown(() => router.match('DELETE', '/v1/things/a-1'))).toMatchObject({
     httpStatus: 405,
@@ -37,7 +37,7 @@ test('a route is found by method and path, with what stands in the place of name
   }
 });
 
-test('scopes: of a JSON-RPC method as there, of administration by its very name', () => {
+test('matches JSON-RPC scopes with wildcards, and other scopes only exactly', () => {
   const caller = (...scopes: string[]) => ({ identity: { scopes: new Scopes(scopes) } as never });
   expect(checkScope(get, caller('rpc://eth_*'), '/')).toEqual(['scope rpc://eth_*']);
   expect(checkScope(post, caller('signer:admin'), '/')).toEqual(['scope signer:admin']);
@@ -46,7 +46,7 @@ test('scopes: of a JSON-RPC method as there, of administration by its very name'
   }
 });
 
-test('a wrong body is refused by field, and its values are not repeated', () => {
+test('names the invalid fields of a body without echoing their values', () => {
   const error = thrown(() => parseRestBody(post, '{"password":"correct horse","count":"1","more":1}'));
   expect(error.message).toContain('password');
   expect(error.message).toContain('count');
@@ -57,7 +57,7 @@ test('a wrong body is refused by field, and its values are not repeated', () => 
   expect(thrown(() => parseRestBody(post, '['.repeat(70))).data.reason).toBe('parse_error');
 });
 
-test('an error becomes problem details with a status of its own', () => {
+test('converts an RpcError to problem details with an HTTP status', () => {
   const { status, body } = problem(invalidParams('amount: must be positive', { action: 'Send more.' }));
   expect(status).toBe(400);
   expect(body).toMatchObject({ title: 'amount: must be positive', status: 400, reason: 'invalid_params' });

@@ -1,4 +1,4 @@
-/** REST at the door: routes under /v1, their scopes and bodies. Errors are problem details (RFC 9457). */
+/** REST routing under /v1, with scope checks and body parsing. Errors are problem details (RFC 9457). */
 import type { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
@@ -18,7 +18,7 @@ export class RestRouter {
     this.routes = routes;
   }
 
-  /** @throws RpcError 404, or 405 when the path has other methods */
+  /** @throws RpcError 404, or 405 if the path exists for other methods */
   match(method: string, path: string): Match {
     const others: RestMethod[] = [];
     for (const candidate of this.routes) {
@@ -48,7 +48,7 @@ function paramsOf(pattern: string, path: string): Record<string, string> | undef
   return params;
 }
 
-/** @throws RpcError 403 that names the scope to ask for */
+/** Returns the audit rule that grants the route's scope. @throws RpcError 403 that names the missing scope */
 export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'identity'>, path: string): string[] {
   if (!scope.startsWith('rpc://')) {
     if (identity.scopes.has(scope)) return [`scope ${scope}`];
@@ -59,7 +59,7 @@ export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'ide
   return [`scope ${granting}`];
 }
 
-/** @throws RpcError naming each field that is wrong; values are not repeated: they may be secrets */
+/** @throws RpcError that names each invalid field, but not its value, which may be a secret */
 export function parseRestBody({ body }: RestRoute, text: string): unknown {
   if (body === undefined) {
     if (text.trim() === '') return undefined;
@@ -82,7 +82,7 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
   throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the listed fields and send the request again.' });
 }
 
-/** @throws RpcError naming each parameter that is wrong */
+/** @throws RpcError that names each invalid parameter */
 export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: URLSearchParams): z.output<Schema> {
   const parsed = schema.safeParse(Object.fromEntries(query));
   if (parsed.success) return parsed.data;
@@ -92,7 +92,7 @@ export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: UR
   throw invalidParams(faults.slice(0, 500), { action: 'Correct the listed query parameters.' });
 }
 
-/** HTTP status of an error where JSON-RPC says 200. */
+/** REST status of the errors that JSON-RPC returns with HTTP 200. */
 const statusOfReason: Record<string, number> = {
   invalid_params: 400,
   idempotency_conflict: 409,
@@ -101,7 +101,7 @@ const statusOfReason: Record<string, number> = {
   method_not_exposed: 404,
 };
 
-/** An error as problem details; `reason`, `action` and `retryable` are as in JSON-RPC's `error.data`. */
+/** Converts an error to problem details. `reason`, `action` and `retryable` match JSON-RPC's `error.data`. */
 export function problem(error: RpcError): { status: number; body: object } {
   const status = error.httpStatus === 200 ? (statusOfReason[error.data.reason] ?? 422) : error.httpStatus;
   const type = `urn:quorum-operator:problem:${error.data.reason}`;

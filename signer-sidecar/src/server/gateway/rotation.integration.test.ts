@@ -1,4 +1,4 @@
-/** Certificates and authorities are replaced under a door that is in use: nobody's connection breaks, nobody has to come again. */
+/** Tests that replacing certificates and CAs breaks no request or connection of a running gateway. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,7 +39,7 @@ afterAll(async () => {
   pki?.remove();
 });
 
-/** Puts a file in place at once, as a mounted Secret changes. */
+/** Replaces a file atomically, as kubelet does for a mounted Secret. */
 function put(name: string, text: string): void {
   writeFileSync(pki.file(`${name}.new`), text);
   renameSync(pki.file(`${name}.new`), pki.file(name));
@@ -51,7 +51,7 @@ async function putLeaf(authority: Authority): Promise<void> {
   put('tls.crt', certificatePem);
 }
 
-/** Serial number of the certificate that a new connection is shown; undefined when its authority is not trusted. */
+/** Returns the serial number of the certificate on a new connection, or undefined if `ca` did not issue it. */
 function shown(ca: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket: TLSSocket = connect({ host: '127.0.0.1', port: door.ports.door, servername: 'localhost', ca }, () => {
@@ -62,7 +62,7 @@ function shown(ca: string): Promise<string | undefined> {
   });
 }
 
-/** A client that asks without pause over one connection that it keeps. */
+/** A client that sends requests continuously over one keep-alive connection. */
 class BusyClient {
   readonly agent: Agent;
   readonly failures: string[] = [];
@@ -91,7 +91,7 @@ class BusyClient {
     }
   }
 
-  /** Waits for some more answers, so that what follows happens amid requests. */
+  /** Waits for `count` more responses, so that the next step happens under load. */
   async more(count = 10): Promise<void> {
     const goal = this.answers + count;
     await until(() => this.answers >= goal);
@@ -104,8 +104,8 @@ class BusyClient {
   }
 }
 
-describe('while a client asks over a connection that it keeps', () => {
-  test('the certificate is replaced three times; no request fails, the connection stays, new ones see the new one', async () => {
+describe('rotation under a busy keep-alive client', () => {
+  test('replaces the certificate three times without a failed request or a reconnect', async () => {
     const client = new BusyClient();
     await client.more();
     for (let i = 0; i < 3; i += 1) {
@@ -121,13 +121,13 @@ describe('while a client asks over a connection that it keeps', () => {
     expect(client.sockets.size).toBe(1);
   });
 
-  test('the authority is replaced by overlap: no request fails at any step', async () => {
+  test('replaces the CA through an overlap without a failed request', async () => {
     const old = pki.organization;
     const both = `${fresh.certificatePem}${old.certificatePem}`;
     const [oldCaller, newCaller] = await Promise.all(
       [old, fresh].map((authority) => pki.issue(authority, nodeUri('node'))),
     );
-    // A node calls by certificate: 403 for what it may not do there is an answer to one who is known.
+    // Whether the gateway accepts a client certificate. A 403 still means that it was authenticated.
     const known = async (client: typeof oldCaller, ca: string) => {
       const trusting = Object.assign(Object.create(pki), { organization: { certificatePem: ca } }) as TestPki;
       const reply = await post(door.ports.door, trusting, rpc('eth_blockNumber'), { client: client! });

@@ -1,4 +1,4 @@
-/** A client's subscriptions, over WebSockets of their own to the nodes. */
+/** A client's subscriptions, each client with its own WebSockets to the nodes. */
 import { WebSocket } from 'ws';
 import { invalidParams, tooManySubscriptions, upstreamUnavailable } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
@@ -9,18 +9,18 @@ import { chargePartialMessages } from './partial-messages.ts';
 
 export const SUBSCRIPTION_LIMITS = { perWebSocket: 256, perGateway: 4_096 } as const;
 
-/** How GoQuorum begins an event, which need not be parsed then. */
+/** Prefix of GoQuorum's subscription events. Matching it avoids parsing them. */
 const EVENT_START = Buffer.from('{"jsonrpc":"2.0","method":"eth_subscription",');
 
-/** Where a node's messages go. */
+/** Receives a node's messages. */
 interface Receiver {
   notify(event: Buffer): void;
   lost(): void;
-  /** For the node's messages while they arrive. */
+  /** Opens a memory charge for the node's messages while they arrive. */
   openCharge(): Charge;
 }
 
-/** Cuts off who has not answered one ping when the next is due: a machine that is gone, or hangs, closes nothing. */
+/** Terminates a socket that misses a ping, because a host that dies or hangs does not close its connections. */
 export function watch(socket: WebSocket, pingMs: number): void {
   let alive = true;
   const timer = setInterval(() => {
@@ -37,7 +37,9 @@ export function watch(socket: WebSocket, pingMs: number): void {
   socket.on('close', () => clearInterval(timer));
 }
 
-/** One client's subscriptions and filters: those that need private state at a node that holds it, the others at the first node. */
+/**
+ * One client's subscriptions and filters. Those that need private state go to a party, the rest to the preferred node.
+ */
 export class ClientSubscriptions {
   readonly #atFirst: Subscriptions;
   readonly #atParty: Subscriptions;
@@ -50,7 +52,7 @@ export class ClientSubscriptions {
   #requested = 0;
   #closed = false;
 
-  /** @param limit the gateway's places for subscriptions, and whose share these take */
+  /** @param limit the gateway's subscription slots, and the user whose share they count against */
   constructor(
     toFirst: () => WebSocket,
     create: (open: () => WebSocket) => Subscriptions,
@@ -71,7 +73,7 @@ export class ClientSubscriptions {
     return response;
   }
 
-  /** Takes the place before the node is asked, so that concurrent calls cannot exceed the limits. */
+  /** Takes the slot before calling the node, so that concurrent calls cannot exceed the limits. */
   async #subscribe(call: RpcCall, toParty: (() => WebSocket) | undefined): Promise<RpcResponse> {
     const { perWebSocket } = SUBSCRIPTION_LIMITS;
     if (JSON.stringify(call.params).length > FILTER_LIMITS.criteriaBytes) {
@@ -111,7 +113,7 @@ export class ClientSubscriptions {
   }
 }
 
-/** A node's WebSocket for one client, opened when it is first needed. Every call ends, at the latest with the WebSocket. */
+/** One client's WebSocket to a node, opened on first use. Every call settles, at the latest when the socket closes. */
 export class Subscriptions {
   readonly #open: () => WebSocket;
   readonly #answerMs: number;
@@ -134,7 +136,7 @@ export class Subscriptions {
       if (this.#closed) throw new Error('closed');
       this.#socket ??= this.#connect();
       const socket = await this.#socket;
-      // one that is being closed drops what it is given without a word
+      // A closing WebSocket silently drops what is sent to it.
       if (socket.readyState !== WebSocket.OPEN) throw new Error('closed');
       return { ...(await this.#ask(socket, call)), id: call.id };
     } catch (error) {
@@ -147,7 +149,7 @@ export class Subscriptions {
     const id = this.#next;
     const { promise, resolve } = Promise.withResolvers<RpcResponse>();
     this.#waiting.set(id, resolve);
-    // a node that does not answer sends no events either
+    // A node that does not respond sends no events either, so drop the connection.
     const late = setTimeout(() => socket.terminate(), this.#answerMs);
     socket.send(JSON.stringify({ jsonrpc: '2.0', id, method, params }));
     try {

@@ -1,4 +1,4 @@
-/** Tickets at two doors of one signer: an unmodified viem by its address alone, and what such an address is not good for. */
+/** Tests WebSocket tickets at two gateways of one signer: use by unmodified viem, revocation and restrictions. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
@@ -85,14 +85,14 @@ async function ticketFor(bearer: string, query = '', headers: Record<string, str
   return { url: body.url as string, expiresAt: Date.parse(body.expiresAt) };
 }
 
-/** What a ticket was made by: a token, and ids. */
+/** The JWT, session ID and user ID that a ticket was issued for. */
 interface Made {
   bearer: string;
   session: string;
   user: string;
 }
 
-/** The same address at another port. */
+/** Returns the URL with another port. */
 function at(url: string, other: number): string {
   const moved = new URL(url);
   moved.port = String(other);
@@ -110,7 +110,7 @@ async function call(socket: WebSocket, method: string, params: unknown[] = []) {
   return JSON.parse(String((await once(socket, 'message'))[0]));
 }
 
-/** What a handshake is refused with. */
+/** Returns the response that refuses a WebSocket handshake. */
 async function refusal(url: string): Promise<{ status: number; text: string }> {
   const socket = new WebSocket(url);
   socket.on('error', () => undefined);
@@ -120,7 +120,7 @@ async function refusal(url: string): Promise<{ status: number; text: string }> {
   return { status: response.statusCode!, text: Buffer.concat(chunks).toString() };
 }
 
-/** Passes connections on to a door, and can cut them off. */
+/** TCP proxy to a gateway that can cut its connections. */
 class Line {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -138,7 +138,7 @@ class Line {
     });
   }
 
-  /** @returns its port */
+  /** @returns the proxy's port */
   async listen(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
     return (this.#server.address() as AddressInfo).port;
@@ -155,8 +155,8 @@ class Line {
   }
 }
 
-describe('an unmodified viem', () => {
-  test.each([0, 1])('gets new heads through door %i, and after its connection was cut', async (door) => {
+describe('unmodified viem', () => {
+  test.each([0, 1])('receives new heads through gateway %i, and again after its connection is cut', async (door) => {
     const { url } = await ticketFor(await token('alice', READS));
     const line = new Line(port(door));
     const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
@@ -174,7 +174,7 @@ describe('an unmodified viem', () => {
     line.close();
   });
 
-  test('is cut off when the token has ended that the ticket was made with, and gets in no more', async () => {
+  test("is disconnected when the ticket's JWT expires, and cannot reconnect", async () => {
     const exp = Math.floor(Date.now() / 1000) + 10;
     const { url, expiresAt } = await ticketFor(await token('alice', READS, { exp }), '?seconds=3600');
     expect(expiresAt).toBe(exp * 1000);
@@ -193,13 +193,13 @@ describe('an unmodified viem', () => {
   });
 });
 
-describe('what ends a ticket ends its WebSockets, at every door', () => {
+describe('ticket revocation', () => {
   test.each([
-    ['the user himself', false, ({ bearer }: Made) => ask('DELETE', bearer)],
-    ['the end of the session that was shown', true, ({ session }: Made) => deleteSessions(store, 'id', session)],
-    ['an administrator who disables the user', false, ({ user }: Made) => setUser(store, user, 'user', 'disabled')],
-    ['an administrator who deletes the user', false, ({ user }: Made) => deleteUser(store, user)],
-  ])('%s', async (_, showsSession, end) => {
+    ['the user revokes the ticket', false, ({ bearer }: Made) => ask('DELETE', bearer)],
+    ["the ticket's session is closed", true, ({ session }: Made) => deleteSessions(store, 'id', session)],
+    ['the user is disabled', false, ({ user }: Made) => setUser(store, user, 'user', 'disabled')],
+    ['the user is deleted', false, ({ user }: Made) => deleteUser(store, user)],
+  ])('closes the WebSockets at every gateway when %s', async (_, showsSession, end) => {
     const [user, session, subject, secret] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
     await store.query("INSERT INTO organizations (name, key_version) VALUES ('alpha', 1) ON CONFLICT DO NOTHING");
     const who = { organization: 'alpha', id: user, issuer: ISSUER, subject, role: 'user' as const };
@@ -220,7 +220,7 @@ describe('what ends a ticket ends its WebSockets, at every door', () => {
     other.close();
   });
 
-  test('a disabled user gets none, and nobody by the session of another', async () => {
+  test('issues no ticket to a disabled user or with an invalid session', async () => {
     const [id, subject] = [randomUUID(), randomUUID()];
     await insertUser(store, { organization: 'alpha', id, issuer: ISSUER, subject, role: 'user' }, 'disabled');
     expect(await ask('POST', await token(subject, READS))).toMatchObject({
@@ -232,7 +232,7 @@ describe('what ends a ticket ends its WebSockets, at every door', () => {
   });
 });
 
-describe('a ticket spends nothing', () => {
+describe('ticket restrictions', () => {
   const transaction = { from: hsm.account.address, to: `0x${'11'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
 
   test.each([
@@ -244,7 +244,7 @@ describe('a ticket spends nothing', () => {
     ['eth_sendRawTransaction', ['0x00']],
     ['eth_sendRawPrivateTransaction', ['0x00', { privateFor: [] }]],
     ['door_storePayload', ['0x00']],
-  ])('%s is refused, whatever its maker may do', async (method, params) => {
+  ])("refuses %s, whatever the user's scopes", async (method, params) => {
     const everything = `${READS} rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4`;
     const { url } = await ticketFor(await token('alice', everything));
     const socket = await open(url, ['quorum-rpc', `session.${randomUUID()}`]);
@@ -261,7 +261,7 @@ describe('a ticket spends nothing', () => {
     socket.close();
   });
 
-  test('it reads what its maker may read, and makes no further ticket', async () => {
+  test("allows only the user's read scopes, and no HTTP request or further ticket", async () => {
     const { url } = await ticketFor(await token('carol', 'rpc://eth_subscribe rpc://eth_chainId signer:admin'));
     const socket = await open(url);
     expect((await call(socket, 'eth_chainId')).result).toBe('0x1450a');
@@ -275,7 +275,7 @@ describe('a ticket spends nothing', () => {
     }
   });
 
-  test('a certificate makes none, nor does a token without the scope', async () => {
+  test('issues no ticket to a certificate or a token without the scope', async () => {
     const client = await pki.issue(pki.organization, 'quorum-operator://demo/alpha/node/x');
     const path = '/v1/websocket-tickets';
     expect((await post(port(), pki, '', { path, client })).body).toMatchObject({ reason: 'missing_token' });
@@ -286,7 +286,7 @@ describe('a ticket spends nothing', () => {
     expect((await ask('POST', await token('dave', READS), '?seconds=100000')).status).toBe(400);
   });
 
-  test('a user has at most a hundred', async () => {
+  test('limits a user to 100 tickets', async () => {
     const bearer = await token('erin', READS);
     for (let count = 0; count < 100; count += 1) expect((await ask('POST', bearer)).status).toBe(201);
     expect(await ask('POST', bearer)).toMatchObject({ status: 429, body: { reason: 'too_many_tickets' } });
@@ -295,7 +295,7 @@ describe('a ticket spends nothing', () => {
   });
 });
 
-test('it is nowhere but in its answer: not in logs, metrics, refusals, or the database', async () => {
+test('keeps a ticket out of logs, metrics, refusals and the database', async () => {
   const { url } = await ticketFor(await token('alice', READS));
   const ticket = new URL(url).searchParams.get('ticket')!;
   expect(ticket).toMatch(/^[\w-]{43}$/);
@@ -309,7 +309,7 @@ test('it is nowhere but in its answer: not in logs, metrics, refusals, or the da
     post(port(), pki, '', { method: 'GET', path: `/?ticket=${ticket}` }),
   ]);
   expect(refusals.map(({ status }) => status)).toEqual([401, 401, 404, 405]);
-  // a browser in which somebody opens the address asks for an icon, and says from where
+  // A browser that opens the URL would send it as the referrer when it fetches the favicon.
   expect(refusals[3].headers['referrer-policy']).toBe('no-referrer');
   const rows = await store.query('SELECT t::text FROM websocket_tickets AS t');
   expect(rows.length).toBeGreaterThan(0);
@@ -321,7 +321,7 @@ test('it is nowhere but in its answer: not in logs, metrics, refusals, or the da
   expect(seen).not.toContain(ticket);
 });
 
-test('bad ones are refused in words', async () => {
+test('refuses an unknown ticket with an explanation', async () => {
   const url = `wss://localhost:${port()}/?ticket=${'x'.repeat(43)}`;
   const first = await refusal(url);
   expect(JSON.parse(first.text).error).toMatchObject({
@@ -335,7 +335,7 @@ test('bad ones are refused in words', async () => {
   });
 });
 
-test('from an address with too many bad ones no further one is looked for in the database', async () => {
+test('stops querying the database for an address with too many invalid tickets', async () => {
   let looks = 0;
   const query = async () => {
     looks += 1;
@@ -368,7 +368,7 @@ describe.each([
     });
   });
 
-  test('opens a WebSocket by header, by sub-protocol and by ticket', async () => {
+  test('opens a WebSocket by header, by subprotocol and by ticket', async () => {
     const [bearer, url] = [await large(), `wss://localhost:${port()}/`];
     const byHeader = new WebSocket(url, { headers: { authorization: `Bearer ${bearer}` } });
     await once(byHeader, 'open');

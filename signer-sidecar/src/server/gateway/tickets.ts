@@ -1,6 +1,6 @@
 /**
- * Tickets, for clients that open a WebSocket by its address alone: viem, and browsers' programs that know no sub-protocols. Addresses
- * get into logs, so a ticket is for reading alone and for minutes, and the database has only its hash.
+ * Tickets authenticate WebSocket clients that can set only a URL, such as viem and browser code without subprotocols.
+ * URLs end up in logs, so a ticket is read-only and short-lived, and the database stores only its hash.
  */
 import { randomBytes } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
@@ -13,9 +13,9 @@ import { sessionInvalid, userDisabled } from '../../domain/credentials/refusals.
 import { findUser } from '../../domain/credentials/rows.ts';
 import { findSession } from '../../domain/credentials/session-rows.ts';
 
-/** Of one user, at a time. */
+/** Maximum unexpired tickets per user. */
 const MAX_TICKETS = 100;
-/** How soon a ticket that is revoked ends its WebSockets. */
+/** Maximum delay until a revoked ticket's WebSockets are closed. */
 const CHECK_MS = 2_000;
 
 interface TicketColumns {
@@ -25,7 +25,7 @@ interface TicketColumns {
   expires_ms: string | number;
 }
 
-/** A WebSocket that a ticket opened. */
+/** A WebSocket that was opened with a ticket. */
 interface Opened {
   ticket: string;
   end(): void;
@@ -36,7 +36,7 @@ const GOOD = `FROM websocket_tickets t
   WHERE t.organization = $1 AND t.ticket_hash = ANY($2::text[]) AND u.state IS DISTINCT FROM 'disabled'`;
 
 export class Tickets {
-  /** Its errors are the door's. */
+  /** Wraps the store so that database errors become RpcErrors. */
   readonly #queries: Queries;
   readonly #organization: string;
   readonly #opened = new Set<Opened>();
@@ -52,7 +52,7 @@ export class Tickets {
     this.#organization = organization;
   }
 
-  /** Looks after revocations until `stop`. */
+  /** Polls for revocations until `stop`. */
   start(): void {
     this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
   }
@@ -62,10 +62,10 @@ export class Tickets {
   }
 
   /**
-   * A ticket for the caller himself. It ends with his token, and with his session if he shows one.
-   * @param seconds how long it is wanted
-   * @returns the ticket, and when it ends: milliseconds since 1970
-   * @throws RpcError session_invalid, user_disabled, too_many_tickets …
+   * Issues a ticket to the caller. It expires no later than the JWT, or the session if the request has one.
+   * @param seconds requested lifetime
+   * @returns the ticket and its expiry, as Unix time in milliseconds
+   * @throws RpcError session_invalid, user_disabled, too_many_tickets and others
    */
   async issue({ identity, access }: Caller, seconds: number): Promise<{ ticket: string; expiresAt: number }> {
     if (identity.kind !== 'token') throw missingToken();
@@ -106,8 +106,8 @@ export class Tickets {
   }
 
   /**
-   * Whose a ticket is. It is looked for by its hash, so the time that takes tells nothing of the tickets there are.
-   * @throws RpcError invalid_ticket; it never repeats the ticket
+   * Returns a ticket's identity. The lookup is by hash, so its timing reveals nothing about stored tickets.
+   * @throws RpcError invalid_ticket, which never contains the ticket
    */
   async identify(ticket: string): Promise<Identity> {
     const hash = secretHash('websocket-ticket', ticket);
@@ -126,7 +126,7 @@ export class Tickets {
     return { kind: 'ticket', issuer, subject, scopes: new Scopes(scopes.split(' ')), expiresAt, ticket: hash };
   }
 
-  /** Ends all of a user's tickets, and within seconds what they opened, at every door. */
+  /** Revokes all of a user's tickets. Every gateway closes their WebSockets within seconds. */
   async revoke({ issuer, subject }: Identity): Promise<void> {
     await this.#queries.query(
       'DELETE FROM websocket_tickets WHERE organization = $1 AND issuer = $2 AND subject = $3',
@@ -136,7 +136,7 @@ export class Tickets {
 
   /**
    * Calls `end` when the ticket is revoked.
-   * @returns to be called when the WebSocket is closed
+   * @returns a function to call when the WebSocket closes
    */
   follow(ticket: string, end: () => void): () => void {
     const opened = { ticket, end };
@@ -144,7 +144,7 @@ export class Tickets {
     return () => this.#opened.delete(opened);
   }
 
-  /** Ends the WebSockets of revoked tickets. @throws RpcError when the database does not answer; then they stay, until their time is over */
+  /** Closes the WebSockets of revoked tickets. @throws RpcError if the database is down; they then stay until expiry */
   async check(): Promise<void> {
     const opened = [...this.#opened];
     if (opened.length === 0) return;

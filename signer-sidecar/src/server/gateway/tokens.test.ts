@@ -68,8 +68,8 @@ const refusal = async (text: string | Promise<string>): Promise<string> => {
   return 'accepted';
 };
 
-describe('tokens', () => {
-  test('good ones of each algorithm', async () => {
+describe('token verification', () => {
+  test('accepts valid ES256, RS256 and EdDSA tokens', async () => {
     const identity = await verifier.verify(await token());
     expect(identity).toMatchObject({ kind: 'token', issuer, subject: 'alice', expiresAt: now + 60_000 });
     expect(identity.scopes.allows('eth_call')).toBe(true);
@@ -78,13 +78,13 @@ describe('tokens', () => {
     expect(await refusal(token({ aud: ['x', audience] }))).toBe('accepted');
   });
 
-  test('alg none, with and without a signature part', async () => {
+  test('refuses alg none, with or without a signature part', async () => {
     const none = new UnsecuredJWT(claims).encode();
     expect(await refusal(none)).toContain('algorithm');
     expect(await refusal(`${none}AAAA`)).not.toBe('accepted');
   });
 
-  test("HS256 with the issuer's public key as the secret", async () => {
+  test("refuses HS256 with the issuer's public key as the secret", async () => {
     const secret = new TextEncoder().encode(await exportSPKI(alpha.publicKey));
     const forged = await new SignJWT(claims).setProtectedHeader({ alg: 'HS256', kid: 'a' }).sign(secret);
     expect(await refusal(forged)).toContain('algorithm');
@@ -101,21 +101,21 @@ describe('tokens', () => {
     [{ nbf: seconds + 6 }, 'not valid yet'],
     [{ sub: undefined }, '"sub" is missing'],
     [{ sub: '' }, '"sub" is empty'],
-  ])('%j: %s', async (changes, why) => {
+  ])('refuses the claims %j: %s', async (changes, why) => {
     expect(await refusal(token(changes as Record<string, unknown>))).toContain(why);
   });
 
-  test('clocks may differ by five seconds', async () => {
+  test('tolerates five seconds of clock skew', async () => {
     expect(await refusal(token({ exp: seconds - 4 }))).toBe('accepted');
     expect(await refusal(token({ nbf: seconds + 5 }))).toBe('accepted');
   });
 
-  test("another organization's key under our issuer's name, and the other way round", async () => {
+  test("refuses a token signed with another issuer's key", async () => {
     expect(await refusal(token({}, bravo))).toContain('signature');
     expect(await refusal(token({ iss: 'https://login.bravo.example' }, alpha))).toContain('signature');
   });
 
-  test('a key that is not in the set, a changed payload, garbage', async () => {
+  test('refuses an unknown key, a changed payload and malformed tokens', async () => {
     expect(await refusal(token({}, bravo, { kid: 'z' }))).toContain('no key');
     const [header, , signature] = (await token()).split('.');
     const payload = Buffer.from(JSON.stringify({ ...claims, sub: 'root' })).toString('base64url');
@@ -125,7 +125,7 @@ describe('tokens', () => {
     }
   });
 
-  test('the cache answers until exp, is bounded, and holds no bad token', async () => {
+  test('caches only valid tokens, until they expire and up to the size limit', async () => {
     let clock = now;
     const keys = [await publicJwk(alpha, 'a', 'ES256')];
     const small = new TokenVerifier([{ issuer, audience, jwks: { keys } }], { now: () => clock, maxCached: 2 });
@@ -140,27 +140,30 @@ describe('tokens', () => {
   });
 });
 
-describe('keys', () => {
+describe('issuer keys', () => {
   const verifierOf = (...keys: object[]) =>
     new TokenVerifier([{ issuer, audience, jwks: { keys } }], { now: () => now });
   const rsaPair = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const rsaJwk = { ...rsaPair.publicKey.export({ format: 'jwk' }), kid: 'a' };
   const signed = (alg: string) => new SignJWT(claims).setProtectedHeader({ alg, kid: 'a' }).sign(rsaPair.privateKey);
 
-  test.each(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'])('%s, by a key with or without alg', async (alg) => {
-    for (const key of [rsaJwk, { ...rsaJwk, alg }]) {
-      expect((await verifierOf(key).verify(await signed(alg))).subject).toBe('alice');
-    }
-  });
+  test.each(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'])(
+    'verifies %s with a key that has or lacks alg',
+    async (alg) => {
+      for (const key of [rsaJwk, { ...rsaJwk, alg }]) {
+        expect((await verifierOf(key).verify(await signed(alg))).subject).toBe('alice');
+      }
+    },
+  );
 
-  test.each(['ES384', 'ES512', 'Ed25519'])('%s, by a key without alg', async (alg) => {
+  test.each(['ES384', 'ES512', 'Ed25519'])('verifies %s with a key that lacks alg', async (alg) => {
     const keys = await generateKeyPair(alg);
     const one = verifierOf({ ...(await exportJWK(keys.publicKey)), kid: 'a' });
     expect((await one.verify(await token({}, keys, { alg }))).subject).toBe('alice');
   });
 
   test.each([{ alg: 'RS256' }, { use: 'enc' }, { alg: 'RSA-OAEP' }, { key_ops: ['encrypt'] }])(
-    'a key with %j verifies no PS256 token, and does not hide the key that does',
+    'skips a key with %j for a PS256 token, and uses the matching key',
     async (members) => {
       const [other, text] = [{ ...rsaJwk, ...members }, await signed('PS256')];
       await expect(verifierOf(other).verify(text)).rejects.toThrow('no key');
@@ -168,13 +171,13 @@ describe('keys', () => {
     },
   );
 
-  test('a token without kid is accepted while the issuer publishes two keys', async () => {
+  test('accepts a token without kid while the issuer publishes two keys', async () => {
     const both = verifierOf(await publicJwk(bravo, 'b', 'ES256'), await publicJwk(alpha, 'a', 'ES256'));
     const text = await new SignJWT(claims).setProtectedHeader({ alg: 'ES256' }).sign(alpha.privateKey);
     expect((await both.verify(text)).subject).toBe('alice');
   });
 
-  test('removing a key ends its cached tokens and keeps the others', async () => {
+  test('withdraws the cached tokens of a removed key and keeps the others', async () => {
     const [old, next] = [await publicJwk(alpha, 'a', 'ES256'), await publicJwk(bravo, 'b', 'ES256')];
     const [byOld, byNext] = [await token(), await token({}, bravo, { kid: 'b' })];
     const rotating = verifierOf(old, next);
@@ -185,14 +188,14 @@ describe('keys', () => {
     await expect(rotating.verify(byOld)).rejects.toThrow('no key');
   });
 
-  test('a key that is removed during a verification verifies nothing', async () => {
+  test('refuses a token whose key is removed during verification', async () => {
     const rotating = verifierOf(await publicJwk(alpha, 'a', 'ES256'));
     const verifying = rotating.verify(await token());
     rotating.replaceIssuers([{ issuer, audience, jwks: { keys: [] } }]);
     await expect(verifying).rejects.toThrow('no key');
   });
 
-  test('removing a grant takes its scopes from a cached token', async () => {
+  test("removes a deleted grant's scopes from a cached token", async () => {
     const plain = { issuer, audience, jwks: { keys: [await publicJwk(alpha, 'a', 'ES256')] } };
     const [changing, text] = [verifierOf(), await token()];
     changing.replaceIssuers([{ ...plain, grants: [{ subjects: ['alice'], scopes: ['signer:admin'] }] }]);
@@ -202,13 +205,13 @@ describe('keys', () => {
   });
 });
 
-test('200 long group names fit in a token, and a token over 32 KiB is refused', async () => {
+test('accepts 200 long group names, and refuses a token over 32 KiB', async () => {
   const roles = Array.from({ length: 200 }, (_, index) => `${index}`.padEnd(100, 'x'));
   expect((await verifier.verify(await token({ roles }))).roles).toEqual(roles);
   expect(await refusal(token({ roles: [...roles, ...roles] }))).toContain('too long');
 });
 
-test('large tokens leave the cache before it has its full number of entries', async () => {
+test('evicts large tokens by total length before the entry limit is reached', async () => {
   const padding = 'x'.repeat(24_000);
   const texts = await Promise.all(Array.from({ length: 270 }, (_, jti) => token({ padding, jti: `${jti}` })));
   for (const text of texts) await verifier.verify(text);
@@ -223,6 +226,6 @@ test.each([
   ['Bearer', undefined],
   ['Bearer a b', undefined],
   [undefined, undefined],
-])('Authorization: %s', (header, expected) => {
+])('parses the Authorization header %s', (header, expected) => {
   expect(bearer(header)).toBe(expected);
 });

@@ -21,7 +21,9 @@ const ALGORITHMS = 'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA 
 const CLOCK_TOLERANCE_SECONDS = 5;
 /** Room for 200 group IDs (11 KiB), and for 200 group names of 100 characters. */
 export const MAX_TOKEN_LENGTH = 32 * 1024;
-/** A token without `kid` fits several keys during a rotation. Each attempt costs a verification, for anybody who asks. */
+/**
+ * A token without `kid` matches several keys during a rotation. Capped, because any client can trigger the attempts.
+ */
 const MAX_KEYS_TRIED = 4;
 /** A cached identity holds its token's roles, so the cache is bounded by the length of the tokens too. */
 const MAX_CACHED_LENGTH = 8 * 1024 * 1024;
@@ -32,15 +34,15 @@ export interface TokenIssuer extends TokenRules {
   jwks: { keys: readonly object[] };
 }
 
-/** What a token says of itself. Anybody can write that. */
+/** The unverified user that a token claims to be. */
 interface Claim {
-  /** See identityKey. */
+  /** See `identityKey`. */
   user: string;
-  /** A good token of this user was here before. */
+  /** Whether a valid token of this user was verified before. */
   isKnown: boolean;
 }
 
-/** One key of an issuer, under the rules that the issuer has now. */
+/** One key of an issuer, with the issuer's current rules. */
 interface TrustedKey {
   issuer: TokenIssuer;
   kid: string | undefined;
@@ -51,17 +53,17 @@ interface TrustedKey {
 
 export class TokenVerifier {
   #issuers: readonly TokenIssuer[] = [];
-  /** By a hash of the key and its issuer's rules. */
+  /** Keyed by a hash of the key and its issuer's rules. */
   #keys = new Map<string, TrustedKey>();
   readonly #now: () => number;
   readonly #maxCached: number;
   /** Verified tokens by their sha256, in order of last use. The token itself is not kept. */
   readonly #verified = new Map<string, { identity: Identity; length: number }>();
   #cachedLength = 0;
-  /** Users of good tokens, in order of their last new one. */
+  /** Users of verified tokens, ordered by their latest new token. */
   readonly #users = new Set<string>();
 
-  /** @param options.now milliseconds since 1970 */
+  /** @param options.now returns the Unix time in milliseconds */
   constructor(issuers: readonly TokenIssuer[], options: { now?: () => number; maxCached?: number } = {}) {
     this.#now = options.now ?? Date.now;
     this.#maxCached = options.maxCached ?? 4096;
@@ -69,8 +71,8 @@ export class TokenVerifier {
   }
 
   /**
-   * Trusts these issuers from now on. An identity is withdrawn when the key that verified it is gone or its issuer's rules have
-   * changed; all others stay cached.
+   * Replaces the trusted issuers. An identity is withdrawn if the key that verified it is gone or its issuer's rules
+   * have changed; all others stay cached.
    */
   replaceIssuers(issuers: readonly TokenIssuer[]): void {
     const keys = new Map<string, TrustedKey>();
@@ -87,7 +89,7 @@ export class TokenVerifier {
     for (const [, { trust }] of removed) trust.abort();
   }
 
-  /** Who a token stands for if it was verified before and has not ended; costs one sha256. */
+  /** Returns the identity of an already verified, unexpired token. Costs one SHA-256. */
   cached(token: string): Identity | undefined {
     const key = hash('sha256', token, 'base64');
     const entry = this.#verified.get(key);
@@ -97,7 +99,7 @@ export class TokenVerifier {
       this.#forget(key);
       return undefined;
     }
-    // each move leaves garbage that only a full collection finds: none before there is anything to forget soon
+    // Reordering leaves garbage that only a full collection frees, so skip it until the cache is half full.
     if (this.#verified.size > this.#maxCached / 2 || this.#cachedLength > MAX_CACHED_LENGTH / 2) {
       this.#verified.delete(key);
       this.#verified.set(key, entry);
@@ -105,7 +107,7 @@ export class TokenVerifier {
     return identity;
   }
 
-  /** Whose a token says it is; undefined when it cannot be good. No signature is verified. */
+  /** Returns a token's claimed user without verifying the signature, or undefined if the token cannot be valid. */
   claim(token: string): Claim | undefined {
     const claims = token.length > MAX_TOKEN_LENGTH ? undefined : decoded(token)?.claims;
     if (claims === undefined || !(Number(claims.exp) * 1000 > this.#now())) return undefined;
@@ -116,7 +118,7 @@ export class TokenVerifier {
     return { user, isKnown: this.#users.has(user) };
   }
 
-  /** @throws RpcError -32001 that says what is wrong with the token and never repeats it */
+  /** @throws RpcError -32001 that explains the problem and never contains the token */
   async verify(token: string): Promise<Identity> {
     if (token.length > MAX_TOKEN_LENGTH) {
       const action = `Use a token of at most ${MAX_TOKEN_LENGTH / 1024} KiB. Configure the issuer to include fewer groups or claims.`;
@@ -138,7 +140,7 @@ export class TokenVerifier {
     return identity;
   }
 
-  /** The keys that the token says it is signed with. */
+  /** Returns the keys that match the token's issuer, audience and `kid`. */
   #candidates(token: string): TrustedKey[] {
     const parts = decoded(token);
     if (parts === undefined) throw badToken('it is not a JWT', 'Send a signed JWT (three parts joined by dots).');
@@ -176,7 +178,7 @@ export class TokenVerifier {
         return { claims: payload, key };
       } catch (error) {
         if (error instanceof errors.JWKSNoMatchingKey) continue;
-        // Claims are checked after the signature: this was the right key.
+        // Claims are checked after the signature, so this was the right key.
         if (error instanceof errors.JWTExpired || error instanceof errors.JWTClaimValidationFailed)
           throw refusal(error);
         if (failures.push(error) === MAX_KEYS_TRIED) break;
@@ -236,7 +238,7 @@ function refusal(error: unknown): RpcError {
   return badToken('it cannot be verified', another);
 }
 
-/** The token of an Authorization header, undefined when there is none of the kind Bearer. */
+/** Extracts the token from a Bearer Authorization header, or returns undefined. */
 export function bearer(authorization: string | undefined): string | undefined {
   const match = authorization === undefined ? null : /^Bearer +([^\s]+) *$/i.exec(authorization);
   return match?.[1];

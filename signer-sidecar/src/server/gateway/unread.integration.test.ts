@@ -11,10 +11,10 @@ const MIB = 1024 * 1024;
 const log = pino({ level: 'silent' });
 let server: Server;
 let pool: MemoryPool;
-/** How far the pool's clock is ahead. */
+/** Offset of the pool's clock. */
 let laterMs: number;
 
-/** Answers with 30 MiB, more than the system takes for a connection, to the user whose name is the path. */
+/** Responds with 30 MiB, more than the socket buffers hold. The request path names the user. */
 async function serve({ idleMs, hasSent = false }: { idleMs?: number; hasSent?: boolean }): Promise<void> {
   laterMs = 0;
   pool = new MemoryPool({ limit: 64 * MIB, reserve: 0, now: () => performance.now() + laterMs });
@@ -30,8 +30,8 @@ afterEach(() => {
 });
 
 /**
- * Gets the beginning of an answer, and reads no more for now.
- * @returns what reads on, with a pause after every 3 MiB, and says how much came until the end or until it was cut off
+ * Requests a response and leaves its body unread.
+ * @returns a function that reads the body, pausing after every 3 MiB, and returns the bytes received
  */
 async function ask(user: string): Promise<(pauseMs?: number) => Promise<number>> {
   const request = get({ port: (server.address() as AddressInfo).port, path: `/${user}`, agent: false });
@@ -46,13 +46,13 @@ async function ask(user: string): Promise<(pauseMs?: number) => Promise<number>>
         if (turn && pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
       }
     } catch {
-      // cut off
+      // The server closed the connection.
     }
     return bytes;
   };
 }
 
-test('who does not read is cut off, and who reads slowly gets all', async () => {
+test('disconnects a client that does not read, and completes the response to a slow reader', async () => {
   await serve({ idleMs: 1_000 });
   const [idle, slow] = await Promise.all([ask('mallory'), ask('alice')]);
   expect(await slow(300)).toBe(30 * MIB);
@@ -62,7 +62,7 @@ test('who does not read is cut off, and who reads slowly gets all', async () => 
 test.each([
   ['a read', false, CLIENT_GRACE_MS],
   ['a send', true, IDLE_MS],
-])('the unread answer to %s gives way to another user only after its grace period', async (_, hasSent, graceMs) => {
+])('evicts the unread response to %s for another user only after its grace period', async (_, hasSent, graceMs) => {
   await serve({ hasSent });
   const stalled = await ask('mallory');
   const alice = pool.open('/alice');
@@ -73,12 +73,12 @@ test.each([
   expect(await stalled()).toBeLessThan(30 * MIB);
 });
 
-test('a client that keeps reading is overdue only after a minute', () => {
+test('treats a client that keeps reading as overdue only after a minute', () => {
   const reader = { user: 'alice', hasSent: false };
   expect([0, 25_000, 55_000].map((readAt) => overdueAt(reader, 0, readAt))).toEqual([10_000, 35_000, 60_000]);
 });
 
-test('an answer is released when it has been read, and when its client leaves', async () => {
+test("releases a response's memory when it is read or its client disconnects", async () => {
   await serve({});
   const [read] = await Promise.all([ask('alice'), ask('bob')]);
   expect(await read()).toBe(30 * MIB);

@@ -1,4 +1,4 @@
-/** HTTP answers on their way to clients. Each stays charged to the gateway's memory until it has been read. */
+/** Sends HTTP responses. Each stays charged to the gateway's memory budget until the client has read it. */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
@@ -6,17 +6,17 @@ import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { type Charge, CLIENT_GRACE_MS, type MemoryPool } from '../../base/memory-pool.ts';
 
-/** A connection takes so much at a time, so that it is known whether the client reads. */
+/** Bytes written at a time, so that the client's reading progress is visible. */
 const PART_BYTES = 65_536;
 
 /** A client that reads nothing for this long is disconnected. */
 export const IDLE_MS = 60_000;
 
-/** The recipient of an answer. */
+/** The recipient of a response. */
 export interface Reader {
   /** `identityKey`; undefined for another gateway. */
   user: string | undefined;
-  /** The request may have changed something, so its answer cannot simply be requested again. */
+  /** Whether the request may have changed state, so that the client cannot simply repeat it. */
   hasSent: boolean;
 }
 
@@ -24,8 +24,8 @@ export interface Reader {
 const PERIODS = 6;
 
 /**
- * When an unread message's room can go to another user.
- * @param readAt when the client last took a part, on the clock of `queuedAt`
+ * Returns the time from which an unread message may be evicted for another user.
+ * @param readAt when the client last read a part, on the clock of `queuedAt`
  */
 export function overdueAt({ hasSent }: Reader, queuedAt: number, readAt: number): number {
   const graceMs = hasSent ? IDLE_MS : CLIENT_GRACE_MS;
@@ -44,10 +44,10 @@ export class UnreadAnswers {
     this.#idleMs = idleMs;
   }
 
-  /** Sends a body as fast as the client reads it. Never refuses: the room was taken while the answer was read. */
+  /** Sends a body as fast as the client reads it. Never refuses, because its memory is already reserved. */
   send(response: ServerResponse, parts: Buffer[], reader: Reader): void {
     const { socket } = response.req;
-    // a connection that was cut off has no socket any more
+    // An aborted request has no socket.
     if (!socket || socket.destroyed) return;
     const charges = this.#chargesOf(socket);
     const charge = this.#pool.open(reader.user);
@@ -89,7 +89,7 @@ export class UnreadAnswers {
   }
 }
 
-/** The bytes of a body, in at least one part that a connection takes at a time. */
+/** Splits a body into at least one part of at most `PART_BYTES`. */
 export function partsOf(body: string | Buffer[]): Buffer[] {
   const parts: Buffer[] = [];
   for (const bytes of typeof body === 'string' ? [Buffer.from(body)] : body) {

@@ -1,4 +1,4 @@
-/** A client's WebSocket while its node's goes away, does not answer, or is being closed: every call ends. */
+/** Tests that every call on a client's WebSocket settles when the node's WebSocket closes or hangs. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -15,9 +15,9 @@ import { WebSocketSession } from './websocket.ts';
 let node: WebSocketServer;
 let front: WebSocketServer;
 let client: WebSocket;
-/** The door's end of the client's WebSocket. */
+/** The gateway's end of the client's WebSocket. */
 let accepted: WebSocket;
-/** The two ends of its WebSocket to the node. */
+/** The two ends of the gateway's WebSocket to the node. */
 let upstream: WebSocket;
 let atNode: WebSocket[];
 let answering: boolean;
@@ -86,7 +86,7 @@ afterEach(() => {
   }
 });
 
-test('a WebSocket is closed when the key of its token is withdrawn', async () => {
+test("closes a WebSocket when its token's key is withdrawn", async () => {
   const trust = new AbortController();
   await connect({}, trust.signal);
   trust.abort();
@@ -94,11 +94,11 @@ test('a WebSocket is closed when the key of its token is withdrawn', async () =>
   expect([code, String(reason)]).toEqual([1008, expect.stringContaining('connect again')]);
 });
 
-test('calls that a client still sends when its node has gone hold nothing', async () => {
+test('leaves no call pending when a client keeps sending after the node is gone', async () => {
   await connect();
   ask(1);
   expect(await answered()).toEqual({ jsonrpc: '2.0', id: 1, result: '0x1' });
-  client.pause(); // it does not see that it is being closed
+  client.pause(); // The client does not see the close frame.
   atNode[0]!.terminate();
   await until(() => accepted.readyState !== WebSocket.OPEN);
   for (let id = 2; id < 20; id += 1) ask(id);
@@ -106,18 +106,18 @@ test('calls that a client still sends when its node has gone hold nothing', asyn
   expect(underWay).toBe(0);
 });
 
-test('a node that is closing its WebSocket takes no calls: they are refused at once', async () => {
+test("refuses calls immediately while the node's WebSocket is closing", async () => {
   await connect();
   ask(1);
   await answered();
-  atNode[0]!.pause(); // its end stays open for as long as it likes
+  atNode[0]!.pause(); // The node never completes the close handshake.
   atNode[0]!.close();
   await until(() => upstream.readyState === WebSocket.CLOSING);
   ask(2);
   expect(await answered()).toMatchObject({ id: 2, error: { data: { reason: 'node_unavailable' } } });
 });
 
-test('a node that does not answer is given up, and the client told to connect again', async () => {
+test('closes with 1013 when the node does not respond', async () => {
   answering = false;
   await connect({ answerMs: 100 });
   ask(1);
@@ -125,17 +125,17 @@ test('a node that does not answer is given up, and the client told to connect ag
   expect(underWay).toBe(0);
 });
 
-test('a client that leaves takes its calls along', async () => {
+test('settles pending calls when the client disconnects', async () => {
   answering = false;
   await connect();
   ask(1);
   await until(() => underWay === 1 && atNode.length === 1);
   client.terminate();
   await until(() => !open);
-  await until(() => underWay === 0, 15_000); // and not when the node has been waited for
+  await until(() => underWay === 0, 15_000); // Well before the node's response timeout.
 });
 
-test('a node that is gone without a word, and sends no events any more, is found out: the client is told to connect again', async () => {
+test('closes with 1013 when the node stops answering pings', async () => {
   await connect({ pingMs: 200 });
   ask(1);
   await answered();

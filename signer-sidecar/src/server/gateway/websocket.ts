@@ -1,4 +1,4 @@
-/** One client's WebSocket. Calls go the same way as over HTTP; subscriptions have a WebSocket of their own to geth. */
+/** One client's WebSocket. Calls are dispatched as over HTTP; subscriptions use a separate WebSocket to geth. */
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
@@ -12,7 +12,7 @@ import { ClientSubscriptions, Subscriptions, watch } from './subscriptions.ts';
 import type { Reader } from './unread.ts';
 
 const PING_MS = 30_000;
-/** As long as a node has for a call over HTTP. */
+/** The same timeout as for a call to the node over HTTP. */
 const ANSWER_MS = 30_000;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
@@ -28,15 +28,15 @@ export interface SessionParts {
   reader: Reader;
   /** Shared by all of the gateway's clients. */
   shared: { bodies: MemoryPool; answers: MemoryPool; subscriptions: InFlight };
-  /** Opens a WebSocket to a node. @throws Error when there is none */
+  /** Opens a WebSocket to a node. @throws Error if there is no node */
   openUpstream(): WebSocket;
   log: Logger;
-  /** @param closing the WebSocket closes once earlier calls are answered, so this one must be refused */
+  /** @param closing whether the WebSocket is about to close, in which case the call must be refused */
   answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<Body>;
   onClose(): void;
-  /** How long a node may take for an answer. */
+  /** Timeout for a node's response. */
   answerMs?: number;
-  /** How long client and node may take to answer a ping. */
+  /** Time for the client and the node to answer a ping. */
   pingMs?: number;
 }
 
@@ -45,9 +45,9 @@ export class WebSocketSession {
   readonly #subscriptions: ClientSubscriptions;
   readonly #expiry: NodeJS.Timeout;
   readonly #outbox: Outbox;
-  /** Calls in flight, and answers that the client has not read. */
+  /** Calls in flight, plus responses that the client has not read. */
   #unanswered = 0;
-  /** Nothing more may be queued for the client, so its further calls are not run and its events are dropped. */
+  /** Set when nothing more may be queued for the client. Further calls are not run, and events are dropped. */
   #full = false;
   #closing: { code: number; reason: string } | undefined;
 
@@ -86,7 +86,7 @@ export class WebSocketSession {
   }
 
   #frame(frame: Buffer): void {
-    // a connection that is being closed still brings calls, and takes no answers
+    // A closing connection still delivers calls, but cannot carry responses.
     if (this.#parts.client.readyState !== WebSocket.OPEN || this.#full) return;
     this.#unanswered += 1;
     void this.#parts
@@ -112,19 +112,21 @@ export class WebSocketSession {
     if (outcome === 'memory') this.#overflow(...NO_MEMORY);
   }
 
-  /** A client must not miss an event unawares, so the WebSocket closes. The answers to its calls are delivered first. */
+  /**
+   * Closes the WebSocket so that the client does not miss an event unnoticed. Pending responses are delivered first.
+   */
   #overflow(code: number, reason: string): void {
     this.#full = true;
     this.closeWhenAnswered(code, reason);
   }
 
-  /** Closes once the calls in flight are answered. A call that the client has no answer to by then was not run. */
+  /** Closes once the calls in flight are answered. Any call without a response by then was not run. */
   closeWhenAnswered(code: number, reason: string): void {
     this.#closing ??= { code, reason };
     if (this.#unanswered === 0) this.close(code, reason);
   }
 
-  /** What it was opened by has ended. */
+  /** Closes the WebSocket because its token or ticket is no longer valid. */
   end(): void {
     const { kind } = this.#parts.identity;
     this.close(

@@ -1,11 +1,11 @@
-/** The probes of kubelet: the one listener without authentication, so it says nothing but a status code. */
+/** The kubelet's probes. This is the only unauthenticated listener, so it returns nothing but a status code. */
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 
 const CACHE_MS = 1_000;
 
-/** Asks at most once a second, whoever calls how often. */
+/** Wraps a check so that it runs at most once a second. */
 function cached(ask: () => Promise<boolean>): () => Promise<boolean> {
   let last: { at: number; answer: Promise<boolean> } | undefined;
   return () => {
@@ -15,7 +15,7 @@ function cached(ask: () => Promise<boolean>): () => Promise<boolean> {
   };
 }
 
-/** True when geth answers a call. */
+/** Returns a check of whether geth responds to a call. */
 export function nodeAnswers(chain: ChainClient): () => Promise<boolean> {
   return cached(() =>
     chain.call('eth_blockNumber', []).then(
@@ -25,7 +25,7 @@ export function nodeAnswers(chain: ChainClient): () => Promise<boolean> {
   );
 }
 
-/** True when something listens at geth's HTTP port; a halted chain or a busy node does not make this false. */
+/** Returns a check of whether geth's HTTP port is open. A halted chain or a busy node still passes. */
 export function nodeListens(url: string): () => Promise<boolean> {
   const { hostname, port } = new URL(url);
   return cached(
@@ -43,7 +43,7 @@ export function nodeListens(url: string): () => Promise<boolean> {
   );
 }
 
-/** True from the first moment that `isReady` is, and after `limitMs` in any case. */
+/** Returns a check that stays true once `isReady` has been true, or `limitMs` has passed. */
 export function warmUp(isReady: () => boolean, limitMs: number): () => boolean {
   const until = performance.now() + limitMs;
   let warm = false;
@@ -58,9 +58,9 @@ export class ProbeServer {
   #draining = false;
 
   /**
-   * `/livez`: this program runs. `/readyz`: this node serves. `/livez/geth`: geth listens.
-   * `/prestop`: geth's preStop hook, which answers when clients have moved. Anyone who reaches the port can call it, so it must
-   * not stop anything.
+   * `/livez`: this process runs. `/readyz`: the node serves requests. `/livez/geth`: geth listens.
+   * `/prestop`: geth's preStop hook, which returns when clients have moved. Any client that reaches the port can call
+   * it, so it must not stop anything.
    */
   constructor(checks: {
     ready: () => Promise<boolean>;
@@ -81,7 +81,7 @@ export class ProbeServer {
     });
   }
 
-  /** @returns the port that is listened on */
+  /** @returns the bound port */
   async listen(at: { host?: string | undefined; port: number }): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
@@ -90,7 +90,7 @@ export class ProbeServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Not ready any more, still alive. */
+  /** Fails readiness from now on. Liveness is unaffected. */
   drain(): void {
     this.#draining = true;
   }

@@ -1,16 +1,16 @@
-/** Who follows the database, as it says itself. */
+/** Reads the database's replication status from Postgres. */
 
 import type { ReplicationSeen } from '@quorum-operator/common/contracts/status.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** Between two looks, milliseconds. */
+/** Minimum interval between queries. */
 const EVERY_MS = 15_000;
-/** So long a look counts, milliseconds. */
+/** Maximum age of a reported observation. */
 const FRESH_MS = 60_000;
 
 /**
- * Physical replicas: those of a logical one follow some tables of one database. To a role without `pg_monitor` the server says that somebody is
- * connected, and not how far he is. `pg_receivewal` and backups replay nothing.
+ * Counts physical replicas only, because a logical replica covers just some tables of one database. Without
+ * `pg_monitor`, a role sees connections but not their progress. `pg_receivewal` and backups replay nothing.
  */
 const FOLLOWERS = `SELECT count(*)::integer AS connected,
     count(*) FILTER (WHERE r.state = 'streaming' AND r.replay_lsn IS NOT NULL)::integer AS following,
@@ -24,7 +24,7 @@ export async function lookAtReplication(queries: Queries): Promise<ReplicationSe
   return { time: new Date().toISOString(), connected, following, ...lagBytes };
 }
 
-/** Looks when it is asked, at most every 15 s; nobody waits for a look. */
+/** Caches the replication status. `latest` refreshes it in the background, at most every 15 s, and never waits. */
 export class ReplicationWatch {
   readonly #queries: Queries;
   readonly #everyMs: number;
@@ -44,7 +44,7 @@ export class ReplicationWatch {
         (seen) => {
           this.#last = seen;
         },
-        () => undefined, // what was seen before gets old
+        () => undefined, // On failure, the previous observation eventually expires.
       );
     }
     const old = this.#last === undefined || Date.now() - Date.parse(this.#last.time) > FRESH_MS;

@@ -1,4 +1,4 @@
-/** The ops port: the operator and Prometheus, by mutual TLS only. */
+/** The ops listener for the operator and Prometheus. Requires mutual TLS. */
 
 import { constants } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -31,7 +31,7 @@ const consensusRequest = z.strictObject({
   params: z.array(z.unknown()).max(8).default([]),
 });
 
-/** What `?after=&limit=&tail=` of /audit may be. */
+/** Schema of the query string of /audit. */
 const auditQuery = z.strictObject({
   after: z.coerce.number().int().min(0).default(0),
   limit: z.coerce.number().int().min(1).max(1_000).default(100),
@@ -42,10 +42,10 @@ class ReaderGoneError extends Error {
   override name = 'ReaderGoneError';
 }
 
-/** Writes a dump of the signer's database; waits for each piece. */
+/** Streams a dump of the signer's database, awaiting each write. */
 export type DumpSource = (write: (lines: string) => unknown) => Promise<unknown>;
 
-/** Writes audit lines; waits for each. */
+/** Streams audit lines, awaiting each write. */
 export type AuditSource = (write: (line: string) => unknown, options: ExportOptions) => Promise<unknown>;
 
 export interface OpsParts {
@@ -56,11 +56,11 @@ export interface OpsParts {
   issuers: () => IssuersStatus;
   registry: Registry;
   chain: ChainClient;
-  /** Absent at a node that does not sign. */
+  /** Absent if the gateway has no signer. */
   audit: AuditSource | undefined;
-  /** Absent at a node that does not sign. */
+  /** Absent if the gateway has no signer. */
   dump: DumpSource | undefined;
-  /** Absent at a door that does not sign, or has no service token. */
+  /** Absent if the gateway has no signer or no service token. */
   keyOpening: KeyOpening | undefined;
   log: Logger;
 }
@@ -71,7 +71,7 @@ interface Reply {
   body: string;
 }
 
-/** An answer that is written piece by piece. */
+/** A streamed response. */
 interface Streamed {
   stream: (write: (text: string) => Promise<void>) => Promise<unknown>;
   type: 'application/x-ndjson';
@@ -89,7 +89,7 @@ export class OpsServer {
       ...tlsOptions(parts.tls()),
       requestCert: true,
       rejectUnauthorized: true,
-      // a resumed session would carry the verdict of former CAs
+      // A resumed TLS session would skip verification after a CA was removed.
       secureOptions: constants.SSL_OP_NO_TICKET,
       handshakeTimeout: 10_000,
       headersTimeout: 10_000,
@@ -99,7 +99,7 @@ export class OpsServer {
     this.#server.on('request', (request, response) => void this.#serve(request, response));
   }
 
-  /** @returns the port that is listened on */
+  /** @returns the bound port */
   async listen(): Promise<number> {
     const { host, port } = this.#parts.config.listen.ops;
     await new Promise<void>((resolve, reject) => {
@@ -124,7 +124,7 @@ export class OpsServer {
       const unknown = error instanceof UnknownCheckpointError;
       const status = error instanceof RpcError ? error.httpStatus : unknown ? 404 : 500;
       if (status === 500) this.#parts.log.error({ err: error, path: request.url }, 'ops request failed');
-      if (response.headersSent) return void response.destroy(); // cut off, so that nobody takes a part for the whole
+      if (response.headersSent) return void response.destroy(); // Abort, so that the client cannot mistake a partial body for a complete one.
       const message = error instanceof RpcError || unknown ? error.message : 'internal error; see the log';
       reply = json(error instanceof RpcError ? { error: message, ...error.data } : { error: message }, status);
     }
@@ -192,7 +192,7 @@ export class OpsServer {
     return json(await keyOpening.open(caller, await readBody(request, MAX_BODY_BYTES)));
   }
 
-  /** What the backup of the organization takes, and nothing else: in the database, what is secret is sealed. */
+  /** Serves the only paths open to the backup role. Secrets in the database dump are sealed. */
   #forBackup(request: IncomingMessage): Reply | Streamed {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'https://ops');
     if (request.method === 'GET' && pathname === '/audit') return this.#audit(searchParams);
@@ -210,7 +210,7 @@ export class OpsServer {
     return found;
   }
 
-  /** Ours, then geth's own as they are. */
+  /** Returns the gateway's metrics, followed by geth's unchanged. */
   async #metrics(): Promise<string> {
     const own = await this.#parts.registry.metrics();
     if (this.#gethMetrics === undefined) return own;
@@ -220,7 +220,7 @@ export class OpsServer {
       const text = await body.text();
       return statusCode === 200 ? `${own}\n${text}` : own;
     } catch {
-      return own; // quorum_door_node_up says that geth is away
+      return own; // quorum_door_node_up reports that geth is down.
     }
   }
 
@@ -238,7 +238,7 @@ export class OpsServer {
     };
   }
 
-  /** Connections from this pod, so that the operator sees what its network lets through. */
+  /** Tests connections from this pod, so that the operator can check its NetworkPolicies. */
   async #reach(request: IncomingMessage): Promise<Reply> {
     const parsed = reachRequest.safeParse(parseJson(await readBody(request, MAX_BODY_BYTES)));
     if (!parsed.success)
@@ -285,7 +285,7 @@ export class OpsServer {
   }
 }
 
-/** Undefined for what is not JSON. */
+/** Returns undefined for invalid JSON. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -294,7 +294,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Resolves when more can be written, or the reader went away. */
+/** Resolves when more can be written, or the client has disconnected. */
 function drained(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {
@@ -309,7 +309,7 @@ function json(value: unknown, status = 200): Reply {
   return { status, type: 'application/json', body: JSON.stringify(value) };
 }
 
-/** geth's own metrics; undefined for a door without a node. */
+/** Returns the client for geth's metrics, or undefined if the gateway has no node. */
 function gethMetrics({ upstream }: DoorConfig): { pool: Pool; path: string } | undefined {
   if (upstream === null) return undefined;
   const { origin, pathname } = new URL(upstream.metrics);

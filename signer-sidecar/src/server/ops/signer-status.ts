@@ -3,7 +3,7 @@ import type { SeparationSeen, SignerStatus } from '@quorum-operator/common/contr
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { ReplicationWatch } from './replication.ts';
 
-/** What the token has told of its keys last; nothing before the first login. */
+/** Returns the keys that the token last listed. Empty before the first login. */
 export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable<SignerStatus['keys']> {
   return (hsm.seenKeys?.() ?? hsm.keys()).map(({ id, address, attributes }) => ({
     id,
@@ -12,18 +12,18 @@ export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable
   }));
 }
 
-/** What the operator's checklist rests on, beside the signer's own state. */
+/** Sources of the facts that the operator's checklist needs in addition to the signer's own state. */
 export interface Observed {
   readonly hsm: Pick<HsmClient, 'keys' | 'seenKeys' | 'keyTest'>;
-  /** What this process works with. */
+  /** The database configuration that this process uses. */
   readonly database: DatabaseConfig;
-  /** Absent: an embedded database. */
+  /** Absent for an embedded database. */
   readonly replication?: ReplicationWatch | undefined;
-  /** Absent: there is no service token. */
+  /** Absent if there is no service token. */
   readonly separation?: SeparationSeen | undefined;
 }
 
-/** The signer's state with what HSM and database say of themselves. */
+/** Adds the HSM's and the database's observations to the signer's status. */
 export function withObserved(status: SignerStatus, { hsm, database, replication, separation }: Observed): SignerStatus {
   const seen = replication?.latest();
   const accounts = status.accounts.map((account) => {
