@@ -47,8 +47,8 @@ export class KubeClient {
   }
 
   /** Returns undefined if the object does not exist. */
-  async get<T extends KubeObject = KubeObject>(
-    type: ResourceType,
+  async get<T extends KubeObject>(
+    type: ResourceType<T>,
     key: Key,
     options: RequestOptions = {},
   ): Promise<T | undefined> {
@@ -56,7 +56,7 @@ export class KubeClient {
   }
 
   /** Lists one page, or all objects if no limit is set. */
-  async list<T extends KubeObject = KubeObject>(type: ResourceType, options: ListOptions = {}): Promise<KubeList<T>> {
+  async list<T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}): Promise<KubeList<T>> {
     const { namespace, labelSelector, fieldSelector, limit, resourceVersion, continue: next, ...request } = options;
     const list = await this.send<KubeList<T>>({
       method: 'GET',
@@ -70,8 +70,8 @@ export class KubeClient {
   }
 
   /** Lists all objects page by page. If the snapshot expires between pages, lists again without paging. */
-  async listAll<T extends KubeObject = KubeObject>(
-    type: ResourceType,
+  async listAll<T extends KubeObject>(
+    type: ResourceType<T>,
     options: Omit<ListOptions, 'continue'> = {},
   ): Promise<KubeList<T>> {
     const limit = options.limit ?? PAGE_SIZE;
@@ -92,9 +92,9 @@ export class KubeClient {
     return { metadata: page.metadata, items };
   }
 
-  create<T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    object: KubeObject,
+  create<T extends KubeObject>(
+    type: ResourceType<T>,
+    object: NoInfer<T> | KubeObject,
     options: CreateOptions = {},
   ): Promise<T> {
     const { fieldManager, dryRun, ...request } = options;
@@ -108,14 +108,18 @@ export class KubeClient {
   }
 
   /** Server-side apply. The object must carry only the fields that the field manager owns. */
-  apply<T extends KubeObject = KubeObject>(type: ResourceType, object: KubeObject, options: ApplyOptions): Promise<T> {
+  apply<T extends KubeObject>(
+    type: ResourceType<T>,
+    object: NoInfer<T> | KubeObject,
+    options: ApplyOptions,
+  ): Promise<T> {
     return this.#apply<T>(objectPath(type, keyOf(object)), object, options);
   }
 
   /** Server-side apply of `metadata` and `status` to the status subresource. */
-  applyStatus<T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    object: KubeObject,
+  applyStatus<T extends KubeObject>(
+    type: ResourceType<T>,
+    object: NoInfer<T> | KubeObject,
     options: ApplyOptions,
   ): Promise<T> {
     return this.#apply<T>(`${objectPath(type, keyOf(object))}/status`, object, options);
@@ -125,8 +129,8 @@ export class KubeClient {
    * Sends a JSON merge patch, or a JSON patch (RFC 6902) if `patch` is an array. To prevent lost updates, include
    * `metadata.resourceVersion` in a merge patch. A failed `test` operation of a JSON patch throws an `isInvalid` error.
    */
-  patch<T extends KubeObject = KubeObject>(
-    type: ResourceType,
+  patch<T extends KubeObject>(
+    type: ResourceType<T>,
     key: Key,
     patch: object | JsonPatch,
     options: RequestOptions & { subresource?: string; fieldManager?: string } = {},
@@ -165,8 +169,8 @@ export class KubeClient {
    * the stream.
    * @throws KubeApiError (relist after 410), or KubeConnectionError if there is no response or the stream breaks
    */
-  async *watch<T extends KubeObject = KubeObject>(
-    type: ResourceType,
+  async *watch<T extends KubeObject>(
+    type: ResourceType<T>,
     options: WatchOptions,
   ): AsyncGenerator<WatchEvent<T>, void, undefined> {
     const { namespace, idleMs, signal, ...query } = options;

@@ -1,10 +1,12 @@
 /** Identifies a Kubernetes API resource for building URLs. `group` is '' for the core group. */
-export interface ResourceType {
+export interface ResourceType<T extends KubeObject = KubeObject> {
   readonly group: string;
   readonly version: string;
   readonly plural: string;
   readonly kind: string;
   readonly namespaced: boolean;
+  /** Never set. Lets clients and informers infer the type of the objects. */
+  readonly objectType?: T;
 }
 
 export interface OwnerReference {
@@ -32,13 +34,16 @@ export interface ObjectMeta {
   managedFields?: unknown[];
 }
 
-/** An object as the API server sent it: parsed JSON and nothing else, so that fields of newer API servers survive. */
+/** The fields that all Kubernetes objects have. manifests.ts has the type of each kind. */
 export interface KubeObject {
   apiVersion: string;
   kind: string;
   metadata: ObjectMeta;
-  // biome-ignore lint/suspicious/noExplicitAny: raw JSON, each reader narrows what it reads
-  [field: string]: any;
+}
+
+/** A resource of any kind that reports its health in conditions. */
+export interface ResourceWithStatus extends KubeObject {
+  status?: { conditions?: readonly Condition[]; observedGeneration?: number };
 }
 
 /** A list response, with apiVersion and kind filled into each item. */

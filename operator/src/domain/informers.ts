@@ -11,6 +11,24 @@ import {
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { FIELD_MANAGER, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type {
+  ConfigMap,
+  Job,
+  KubeNode,
+  LimitRange,
+  Namespace,
+  NetworkPolicy,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+  ResourceQuota,
+  Role,
+  RoleBinding,
+  Secret,
+  Service,
+  ServiceAccount,
+  StatefulSet,
+} from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   DEPLOYMENTS,
@@ -103,7 +121,7 @@ export class Informers {
     this.#client = client;
     this.#options = options;
     for (const type of options.clusterWide ?? CLUSTER_WIDE) {
-      const transform = type === NODES ? { transform: slimNode } : {};
+      const transform = type === NODES ? { transform: (node: KubeObject) => slimNode(node as KubeNode) } : {};
       this.#clusterWide.set(typeName(type), new Informer(client, type, this.#informerOptions(transform)));
     }
     for (const type of options.perNamespace ?? PER_NAMESPACE) {
@@ -112,7 +130,7 @@ export class Informers {
   }
 
   /** @throws Error if the type is not watched */
-  of<T extends KubeObject = KubeObject>(type: ResourceType): InformerView<T> {
+  of<T extends KubeObject>(type: ResourceType<T>): InformerView<T> {
     const name = typeName(type);
     const view = this.#clusterWide.get(name) ?? this.#perNamespace.get(name);
     if (view === undefined) {
@@ -138,63 +156,63 @@ export class Informers {
     return this.of(HSMSIGNERS);
   }
 
-  get namespaces(): InformerView {
+  get namespaces(): InformerView<Namespace> {
     return this.of(NAMESPACES);
   }
 
-  get secrets(): InformerView {
+  get secrets(): InformerView<Secret> {
     return this.of(SECRETS);
   }
 
-  get configMaps(): InformerView {
+  get configMaps(): InformerView<ConfigMap> {
     return this.of(CONFIGMAPS);
   }
 
-  get services(): InformerView {
+  get services(): InformerView<Service> {
     return this.of(SERVICES);
   }
 
-  get statefulSets(): InformerView {
+  get statefulSets(): InformerView<StatefulSet> {
     return this.of(STATEFULSETS);
   }
 
-  get pods(): InformerView {
+  get pods(): InformerView<Pod> {
     return this.of(PODS);
   }
 
-  get jobs(): InformerView {
+  get jobs(): InformerView<Job> {
     return this.of(JOBS);
   }
 
-  get networkPolicies(): InformerView {
+  get networkPolicies(): InformerView<NetworkPolicy> {
     return this.of(NETWORKPOLICIES);
   }
 
-  get persistentVolumeClaims(): InformerView {
+  get persistentVolumeClaims(): InformerView<PersistentVolumeClaim> {
     return this.of(PERSISTENTVOLUMECLAIMS);
   }
 
-  get podDisruptionBudgets(): InformerView {
+  get podDisruptionBudgets(): InformerView<PodDisruptionBudget> {
     return this.of(PODDISRUPTIONBUDGETS);
   }
 
-  get roles(): InformerView {
+  get roles(): InformerView<Role> {
     return this.of(ROLES);
   }
 
-  get roleBindings(): InformerView {
+  get roleBindings(): InformerView<RoleBinding> {
     return this.of(ROLEBINDINGS);
   }
 
-  get serviceAccounts(): InformerView {
+  get serviceAccounts(): InformerView<ServiceAccount> {
     return this.of(SERVICEACCOUNTS);
   }
 
-  get resourceQuotas(): InformerView {
+  get resourceQuotas(): InformerView<ResourceQuota> {
     return this.of(RESOURCEQUOTAS);
   }
 
-  get limitRanges(): InformerView {
+  get limitRanges(): InformerView<LimitRange> {
     return this.of(LIMITRANGES);
   }
 
@@ -320,7 +338,7 @@ export class Informers {
 const PLACES = new Set(['topology.kubernetes.io/region', 'topology.kubernetes.io/zone']);
 
 /** Reduces a cached Node to its region, its zone and its drain state. */
-function slimNode(node: KubeObject): KubeObject {
+function slimNode(node: KubeNode): KubeNode {
   const { name, uid, resourceVersion, deletionTimestamp, labels: held = {} } = node.metadata;
   const places = Object.fromEntries(Object.entries(held).filter(([label]) => PLACES.has(label)));
   return {

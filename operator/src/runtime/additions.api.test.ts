@@ -1,15 +1,16 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, NETWORKPOLICIES, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countRequests, countWrites, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { keepForeignFields } from './additions.ts';
 import { Applier } from './apply.ts';
 
 const OWN = 'test-operator';
 
-const samples: Record<string, (namespace: string) => [ResourceType, KubeObject]> = {
+const samples: Record<string, (namespace: string) => [ResourceType<UntypedObject>, UntypedObject]> = {
   StatefulSet: (namespace) => [
     STATEFULSETS,
     {
@@ -123,7 +124,7 @@ const edits: [string, string, object[]][] = [
 const applierOf = (client: KubeClient) => new Applier(client, { fieldManager: OWN, removeAdditions: true });
 /** Applies the informer cache's transform. */
 const cached = keepForeignFields(OWN);
-const declared = ({ spec, data }: KubeObject) => JSON.parse(JSON.stringify({ spec, data }));
+const declared = ({ spec, data }: UntypedObject) => JSON.parse(JSON.stringify({ spec, data }));
 
 describe('fields added by other field managers', () => {
   it.each(edits)('%s: removes %s, and makes no request afterwards', async (kind, _, patch) => {
@@ -147,7 +148,7 @@ describe('fields added by other field managers', () => {
     const first = (await applierOf(client).apply(type, desired, null)).object;
     const [, , patch] = edits.find(([of]) => of === kind)!;
     const edited = await client.patch(type, keyOf(desired), patch, { fieldManager: 'once' });
-    const whole = { ...edited, metadata: keyOf(edited), status: undefined } as unknown as KubeObject;
+    const whole = { ...edited, metadata: keyOf(edited), status: undefined } as unknown as UntypedObject;
     const applied = await client.apply(type, whole, { fieldManager: 'gitops', force: false });
     await applierOf(client).apply(type, desired, cached(applied));
     expect(declared((await client.get(type, keyOf(desired)))!)).toEqual(declared(first));

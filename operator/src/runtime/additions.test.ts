@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { keepForeignFields, RemovalPace, removalOfAdditions } from './additions.ts';
 
@@ -13,7 +13,7 @@ const entry = (manager: string, fieldsV1: object, subresource?: string) => ({
   ...(subresource ? { subresource } : {}),
 });
 
-function service(managedFields: unknown[], change: object = {}): KubeObject {
+function service(managedFields: unknown[], change: object = {}): UntypedObject {
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -61,7 +61,7 @@ describe('removalOfAdditions', () => {
   });
 
   it('removes a key added to a ConfigMap', () => {
-    const live: KubeObject = {
+    const live: UntypedObject = {
       ...service([entry(OWN, { 'f:data': { 'f:a': {} } }), entry('curl', { 'f:data': { '.': {}, 'f:b': {} } })]),
       data: { a: '1', b: '2' },
     };

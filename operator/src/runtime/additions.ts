@@ -1,5 +1,6 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 
 /**
@@ -68,7 +69,7 @@ export function removalOfAdditions(object: KubeObject, own: string): object | un
   const foreign = managers.filter((manager) => isForeign(manager, own));
   if (foreign.length === 0) return undefined;
   const kept = union(managers.filter((manager) => !foreign.includes(manager)));
-  const { apiVersion: _a, kind: _k, metadata, status: _s, ...declared } = object;
+  const { apiVersion: _a, kind: _k, metadata, status: _s, ...declared }: ResourceWithStatus = object;
   const pruned = pruneMap(declared, declaredIn(union(foreign)), kept);
   const change = difference(declared, pruned);
   return change && { metadata: { resourceVersion: metadata.resourceVersion }, ...change };

@@ -13,9 +13,10 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countRequests, countWrites, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { Applier } from './apply.ts';
 
@@ -85,7 +86,7 @@ function podSpec() {
 }
 
 /** One sample per kind that the operator applies, with every construct that the API server adds defaults to. */
-const samples: Record<string, (namespace: string) => [ResourceType, KubeObject]> = {
+const samples: Record<string, (namespace: string) => [ResourceType<UntypedObject>, UntypedObject]> = {
   StatefulSet: (namespace) => [
     STATEFULSETS,
     {
@@ -273,66 +274,66 @@ describe('Applier', () => {
   });
 
   it.each([
-    ['a scalar', 'StatefulSet', { spec: { replicas: 3 } }, (live: KubeObject) => live.spec.replicas === 1],
+    ['a scalar', 'StatefulSet', { spec: { replicas: 3 } }, (live: UntypedObject) => live.spec.replicas === 1],
     [
       'a label',
       'StatefulSet',
       { metadata: { labels: { app: 'other' } } },
-      (live: KubeObject) => live.metadata.labels?.app === 'sample',
+      (live: UntypedObject) => live.metadata.labels?.app === 'sample',
     ],
     [
       'a removed label',
       'Service',
       { metadata: { labels: null } },
-      (live: KubeObject) => live.metadata.labels?.app === 'sample',
+      (live: UntypedObject) => live.metadata.labels?.app === 'sample',
     ],
     [
       'an extra selector label',
       'Service',
       { spec: { selector: { extra: 'x' } } },
-      (live: KubeObject) => live.spec.selector.extra === undefined,
+      (live: UntypedObject) => live.spec.selector.extra === undefined,
     ],
     [
       'a security setting',
       'StatefulSet',
       { spec: { template: { spec: { automountServiceAccountToken: null } } } },
-      (live: KubeObject) => live.spec.template.spec.automountServiceAccountToken === false,
+      (live: UntypedObject) => live.spec.template.spec.automountServiceAccountToken === false,
     ],
     [
       'a policy narrowed to some pods',
       'NetworkPolicy default deny',
       { spec: { podSelector: { matchLabels: { app: 'x' } } } },
-      (live: KubeObject) => Object.keys(live.spec.podSelector).length === 0,
+      (live: UntypedObject) => Object.keys(live.spec.podSelector).length === 0,
     ],
     [
       'an allow-all egress rule',
       'NetworkPolicy',
       { spec: { egress: [{}] } },
-      (live: KubeObject) => (live.spec.egress ?? []).length === 0,
+      (live: UntypedObject) => (live.spec.egress ?? []).length === 0,
     ],
     [
       'a secret value',
       'Secret with stringData',
       { data: { 'door.json': 'e30=' } },
-      (live: KubeObject) => live.data['door.json'] !== 'e30=',
+      (live: UntypedObject) => live.data['door.json'] !== 'e30=',
     ],
     [
       'an RBAC rule',
       'Role',
       { rules: [{ apiGroups: [''], resources: ['*'], verbs: ['*'] }] },
-      (live: KubeObject) => live.rules[0].verbs.length === 2,
+      (live: UntypedObject) => live.rules[0].verbs.length === 2,
     ],
     [
       'a disruption budget',
       'PodDisruptionBudget',
       { spec: { maxUnavailable: 1 } },
-      (live: KubeObject) => live.spec.maxUnavailable === 0,
+      (live: UntypedObject) => live.spec.maxUnavailable === 0,
     ],
     [
       'a quota',
       'ResourceQuota',
       { spec: { hard: { pods: '51' } } },
-      (live: KubeObject) => live.spec.hard.pods === '50',
+      (live: UntypedObject) => live.spec.hard.pods === '50',
     ],
   ])('reverts %s after a manual edit (%s)', async (_, sample, edit, repaired) => {
     const client = testClient(apiServer().kubeconfig);
@@ -384,7 +385,7 @@ describe('Applier', () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
     const made = (await freshApplier(client).apply(type, { ...desired, data: { a: '1', b: '2' } })).object;
-    const theirs = { ...desired, metadata: keyOf(desired), data: { c: '3' } } as KubeObject;
+    const theirs = { ...desired, metadata: keyOf(desired), data: { c: '3' } } as UntypedObject;
     const live = await client.apply(type, theirs, { fieldManager: 'another' });
     const first = await freshApplier(client).apply(type, { ...desired, data: { a: '1' } }, live);
     expect(first.object.data).toEqual({ a: '1', c: '3' });

@@ -1,11 +1,11 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { ROLEBINDINGS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { expect, it } from 'vitest';
 import { Applier } from './apply.ts';
 
-const binding = (subjects: object[]): KubeObject => ({
+const binding = (subjects: object[]): UntypedObject => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'RoleBinding',
   metadata: { name: 'b', namespace: 'n' },
@@ -15,12 +15,12 @@ const binding = (subjects: object[]): KubeObject => ({
 
 /** Stand-in API server whose admission accepts only a RoleBinding with exactly one subject. */
 class Server {
-  live: KubeObject | undefined;
+  live: UntypedObject | undefined;
   requests: string[] = [];
   #version = 0;
   readonly client = {
-    create: async (_: unknown, object: KubeObject) => this.#store('create', object),
-    apply: async (_: unknown, object: KubeObject) => this.#store('apply', object),
+    create: async (_: unknown, object: UntypedObject) => this.#store('create', object),
+    apply: async (_: unknown, object: UntypedObject) => this.#store('apply', object),
     patch: async () => {
       this.requests.push('patch');
       if (this.live?.subjects.length !== 1)
@@ -29,14 +29,14 @@ class Server {
     },
   } as unknown as KubeClient;
 
-  #store(verb: string, object: KubeObject): KubeObject {
+  #store(verb: string, object: UntypedObject): UntypedObject {
     this.requests.push(verb);
     this.live = { ...object, metadata: { ...object.metadata, resourceVersion: String(++this.#version) } };
     return this.live;
   }
 
   /** Simulates a manual edit. */
-  edit(change: object): KubeObject {
+  edit(change: object): UntypedObject {
     return this.#store('edit', { ...this.live!, ...change });
   }
 }

@@ -50,9 +50,9 @@ export class Applier {
    * @param live the cached object; undefined fetches it, and null means that it does not exist
    * @throws KubeApiError; `isInvalid` when an immutable field would have to change
    */
-  async apply<T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    desired: KubeObject,
+  async apply<T extends KubeObject>(
+    type: ResourceType<T>,
+    desired: NoInfer<T> | KubeObject,
     live?: KubeObject | null,
   ): Promise<{ object: T; changed: boolean }> {
     const existing = live === undefined ? await this.#client.get(type, keyOf(desired)) : (live ?? undefined);
@@ -102,9 +102,9 @@ export class Applier {
    * Creates an object that is never overwritten, such as a key. Returns an existing object unchanged.
    * @param live the cached object; undefined fetches it
    */
-  async createOnly<T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    desired: KubeObject,
+  async createOnly<T extends KubeObject>(
+    type: ResourceType<T>,
+    desired: NoInfer<T> | KubeObject,
     live?: KubeObject | null,
   ): Promise<{ object: T; created: boolean }> {
     const existing = live === undefined ? await this.#client.get<T>(type, keyOf(desired)) : live;

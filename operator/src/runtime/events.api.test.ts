@@ -59,7 +59,7 @@ it('combines more than ten similar messages into one event', async () => {
   await recorder.flush();
   const recorded = await events();
   expect(recorded).toHaveLength(11);
-  const combined = recorded.filter(({ note }) => note.startsWith('(combined from similar events): '));
+  const combined = recorded.filter(({ note }) => note?.startsWith('(combined from similar events): '));
   expect(combined).toMatchObject([{ series: { count: 10 }, note: '(combined from similar events): attempt 10' }]);
 });
 
@@ -74,5 +74,5 @@ it('uses namespace default for cluster-scoped objects, truncates long messages, 
   await recorder.flush();
   const { items } = await client.list(EVENTS, { namespace: 'default' });
   const about = items.find(({ regarding }) => regarding?.name === namespace);
-  expect(Buffer.byteLength(about!.note)).toBeLessThanOrEqual(1024);
+  expect(Buffer.byteLength(about!.note!)).toBeLessThanOrEqual(1024);
 });

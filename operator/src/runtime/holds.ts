@@ -1,5 +1,6 @@
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 
 /**
  * Whether the live object already contains everything in `desired`, so that no write is needed. Ignores API server
@@ -10,7 +11,11 @@ export function holds(desired: KubeObject, live: KubeObject): boolean {
     return false;
   }
   const rules: Rules = { kind: desired.kind };
-  const { metadata, status: _, ...rest } = desired.kind === 'Secret' ? withEncodedStrings(desired) : desired;
+  const {
+    metadata,
+    status: _,
+    ...rest
+  }: ResourceWithStatus = desired.kind === 'Secret' ? withEncodedStrings(desired as Secret) : desired;
   const { labels, annotations, ownerReferences, finalizers } = metadata;
   return (
     within({ labels, annotations, ownerReferences, finalizers }, live.metadata, 'metadata', rules) &&
@@ -186,14 +191,14 @@ function sameQuantity(desired: unknown, live: unknown): boolean {
 }
 
 /** Converts `stringData` as the API server does: base64-encoded into `data`, overriding existing keys. */
-function withEncodedStrings(secret: KubeObject): KubeObject {
+function withEncodedStrings(secret: Secret): Secret {
   const { stringData, ...rest } = secret;
   if (stringData === undefined || stringData === null) {
     return secret;
   }
-  const encoded = Object.entries(stringData as Record<string, string>).map(([name, value]) => [
+  const encoded = Object.entries(stringData).map(([name, value]) => [
     name,
     Buffer.from(value, 'utf8').toString('base64'),
   ]);
-  return { ...rest, data: { ...rest.data, ...Object.fromEntries(encoded) } } as KubeObject;
+  return { ...rest, data: { ...rest.data, ...Object.fromEntries(encoded) } };
 }

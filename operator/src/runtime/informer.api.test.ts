@@ -1,4 +1,5 @@
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
@@ -10,13 +11,13 @@ import { type ChangeEvent, Informer, type InformerOptions } from './informer.ts'
 const FAST = { backoffMs: 20, maxBackoffMs: 200, idleMs: 60_000 };
 
 /** Creates an informer behind a fault-injecting proxy, and a client that bypasses the proxy. */
-async function setup(options: InformerOptions = {}) {
+async function setup(options: InformerOptions<ConfigMap> = {}) {
   const direct = testClient(apiServer().kubeconfig);
   const namespace = await testNamespace(direct);
   const proxy = await FaultProxy.start(apiServer().kubeconfig);
   const client = new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) });
   const informer = new Informer(client, CONFIGMAPS, { namespace, labelSelector: 'test=yes', times: FAST, ...options });
-  const events: ChangeEvent[] = [];
+  const events: ChangeEvent<ConfigMap>[] = [];
   informer.onChange((event) => events.push(event));
   const stop = new AbortController();
   onTestFinished(async () => {
@@ -24,7 +25,7 @@ async function setup(options: InformerOptions = {}) {
     await client.close();
     await proxy.stop();
   });
-  const object = (name: string, value = '1'): KubeObject => ({
+  const object = (name: string, value = '1'): ConfigMap => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { namespace, name, labels: { test: 'yes' } },
@@ -32,7 +33,7 @@ async function setup(options: InformerOptions = {}) {
   });
   const put = (name: string, value = '1') => direct.apply(CONFIGMAPS, object(name, value), { fieldManager: 'test' });
   const remove = (name: string) => direct.delete(CONFIGMAPS, { namespace, name });
-  const value = (name: string) => informer.get({ namespace, name })?.data.value as string | undefined;
+  const value = (name: string) => informer.get({ namespace, name })?.data?.value;
   const start = async () => {
     void informer.start(stop.signal);
     await informer.synced;
@@ -65,7 +66,7 @@ describe('Informer', () => {
     await remove('b');
     await eventually(() => value('a') === '2' && value('b') === undefined, 'the changes');
     expect(told(events).slice(5)).toEqual(['updated a', 'deleted b']);
-    expect(events[5]!.old?.data.value).toBe('1');
+    expect(events[5]!.old?.data?.value).toBe('1');
     expect(events.slice(0, 5).every(({ initial }) => initial)).toBe(true);
   });
 

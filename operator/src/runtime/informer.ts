@@ -62,7 +62,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
   #lastError: unknown;
   #started = 0;
 
-  constructor(client: KubeClient, type: ResourceType, options: InformerOptions<T> = {}) {
+  constructor(client: KubeClient, type: ResourceType<T>, options: InformerOptions<T> = {}) {
     const { transform, indexers, log, ...reflector } = options;
     this.type = type;
     this.metrics = client.metrics;
@@ -240,7 +240,7 @@ const sharedStrings = new SharedStrings();
 
 /** Deduplicates the long strings in `data` across cached objects. */
 function withSharedTexts<T extends KubeObject>(object: T): T {
-  const { data } = object;
+  const data = 'data' in object ? object.data : undefined;
   const shared = typeof data === 'object' && data !== null ? sharedStrings.shareValues(data) : data;
   return shared === data ? object : { ...object, data: shared };
 }

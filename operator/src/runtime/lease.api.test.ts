@@ -67,14 +67,14 @@ it('keeps the lease by renewing it, and writes times with microseconds', async (
   const a = elector('a', undefined, PATIENT);
   const b = elector('b', undefined, PATIENT);
   await a.acquire();
-  const first = (await lease())!.spec;
+  const first = (await lease())!.spec!;
   expect(first.renewTime).toMatch(/\.\d{6}Z$/);
   void b.acquire();
   await new Promise((resolve) => setTimeout(resolve, PATIENT.leaseMs + 1_500));
-  const later = (await lease())!.spec;
+  const later = (await lease())!.spec!;
   expect(later.holderIdentity).toBe('a');
   expect(later.acquireTime).toBe(first.acquireTime);
-  expect(Date.parse(later.renewTime)).toBeGreaterThan(Date.parse(first.renewTime));
+  expect(Date.parse(later.renewTime!)).toBeGreaterThan(Date.parse(first.renewTime!));
   expect(b.elector.isLeader).toBe(false);
   b.abort.abort();
 });
@@ -89,13 +89,13 @@ it('takes over after the lease expires, by which time the disconnected leader ha
   const waiting = b.acquire();
   await new Promise((resolve) => setTimeout(resolve, 700));
   proxy.fault = () => ({ kind: 'hang' });
-  const { renewTime } = (await lease())!.spec;
+  const { renewTime } = (await lease())!.spec!;
   expect(await waiting).toBe(true);
   // Checked before any further wait: the old leader has already stepped down.
   expect(a.lost).toEqual(['a']);
   // The lease runs from the last renewal, which can precede the outage.
-  const { acquireTime } = (await lease())!.spec;
-  expect(Date.parse(acquireTime) - Date.parse(renewTime)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
+  const { acquireTime } = (await lease())!.spec!;
+  expect(Date.parse(acquireTime!) - Date.parse(renewTime!)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
   expect(a.elector.isLeader).toBe(false);
 });
 
@@ -129,7 +129,7 @@ it('recreates a deleted lease and stays leader', async () => {
   const a = elector('a', undefined, PATIENT);
   await a.acquire();
   await direct.delete(LEASES, { namespace, name: 'operator' });
-  await eventually(async () => (await lease())?.spec.holderIdentity === 'a', 'the lease made anew');
+  await eventually(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease made anew');
   expect(a.lost).toEqual([]);
 });
 

@@ -3,8 +3,8 @@ import { hostname } from 'node:os';
 import type { KubeClient, RequestOptions } from '@quorum-operator/common/kube/client.ts';
 import { sleep } from '@quorum-operator/common/kube/deadline.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { microTime } from './micro-time.ts';
 
@@ -28,13 +28,7 @@ export interface LeaseOptions {
   now?: () => Date;
 }
 
-interface LeaseSpec {
-  holderIdentity?: string;
-  leaseDurationSeconds?: number;
-  acquireTime?: string;
-  renewTime?: string;
-  leaseTransitions?: number;
-}
+type LeaseSpec = NonNullable<Lease['spec']>;
 
 /**
  * Leader election with a Lease, as in client-go. A candidate takes the lease after observing no renewal for its whole
@@ -45,7 +39,7 @@ export class LeaderElector {
   readonly #client: KubeClient;
   readonly #options: Required<Pick<LeaseOptions, 'leaseMs' | 'renewDeadlineMs' | 'retryMs'>> & LeaseOptions;
   /** Last observed state of the lease, and the local time at which that state was first seen. */
-  #observed: { state: string; at: number; lease: KubeObject } | undefined;
+  #observed: { state: string; at: number; lease: Lease } | undefined;
   #renewedAt = 0;
   /**
    * Aborts a renewal at the renew deadline. A renewal is several requests, each retried after Retry-After, so on an
@@ -182,7 +176,7 @@ export class LeaderElector {
   /**
    * Renews from the last observed lease, which saves a read. Returns false if another process changed or deleted it.
    */
-  async #renewFast(lease: KubeObject): Promise<boolean> {
+  async #renewFast(lease: Lease): Promise<boolean> {
     try {
       await this.#write(lease, { ...specOf(lease), renewTime: this.#time() });
       return true;
@@ -231,7 +225,7 @@ export class LeaderElector {
     return performance.now() - this.#observed!.at >= durationMs;
   }
 
-  #observe(lease: KubeObject): void {
+  #observe(lease: Lease): void {
     const state = JSON.stringify(lease.spec);
     if (this.#observed?.state === state) {
       this.#observed.lease = lease;
@@ -240,7 +234,7 @@ export class LeaderElector {
     }
   }
 
-  async #write(lease: KubeObject, spec: LeaseSpec): Promise<void> {
+  async #write(lease: Lease, spec: LeaseSpec): Promise<void> {
     const { namespace, name } = this.#options;
     const written = await this.#client.patch(
       LEASES,
@@ -265,6 +259,6 @@ export class LeaderElector {
   }
 }
 
-function specOf(lease: KubeObject): LeaseSpec {
-  return (lease.spec ?? {}) as LeaseSpec;
+function specOf(lease: Lease): LeaseSpec {
+  return lease.spec ?? {};
 }

@@ -2,11 +2,12 @@ import { customResourceDefinition, kindDefinitions } from '@quorum-operator/comm
 import { quorumNodeDefinition } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { testMember } from '../../test/workload/operator-testing.ts';
 
@@ -24,7 +25,7 @@ let api: ApiClient;
 let client: KubeClient;
 let namespace: string;
 
-function manifest({ kind }: ResourceType, name: string, spec: object): KubeObject {
+function manifest({ kind }: ResourceType, name: string, spec: object): UntypedObject {
   return { ...testMember('demo', kind, name, { ...SPECS[kind], ...spec }), metadata: { name, namespace } };
 }
 

@@ -54,7 +54,7 @@ export interface ReflectorSink<T extends KubeObject> {
  */
 export class Reflector<T extends KubeObject = KubeObject> {
   readonly #client: KubeClient;
-  readonly #type: ResourceType;
+  readonly #type: ResourceType<T>;
   readonly #sink: ReflectorSink<T>;
   readonly #options: ReflectorOptions;
   readonly #times: ReflectorTimes;
@@ -64,7 +64,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
   #wake: (() => void) | undefined;
   #listed = false;
 
-  constructor(client: KubeClient, type: ResourceType, sink: ReflectorSink<T>, options: ReflectorOptions = {}) {
+  constructor(client: KubeClient, type: ResourceType<T>, sink: ReflectorSink<T>, options: ReflectorOptions = {}) {
     this.#client = client;
     this.#type = type;
     this.#sink = sink;

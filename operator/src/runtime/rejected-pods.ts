@@ -1,17 +1,20 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { CoreEvent, Deployment, Job, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CORE_EVENTS, DEPLOYMENTS, JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { InformerView } from './informer.ts';
 import { quote, type Rejection, rejectionReasons } from './rejection.ts';
 
+type Workload = StatefulSet | Job | Deployment;
+
 export interface WorkloadCaches {
-  of(type: ResourceType): Pick<InformerView, 'get' | 'list'>;
+  of<T extends KubeObject>(type: ResourceType<T>): Pick<InformerView<T>, 'get' | 'list'>;
 }
 
 /** A workload with fewer pods than desired. */
 export interface ShortWorkload {
   readonly type: ResourceType;
-  readonly object: KubeObject;
+  readonly object: Workload;
 }
 
 /** FailedCreate also reports timeouts and pods that already exist. */
@@ -22,7 +25,7 @@ export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): Short
   const { namespace, uid } = owner.metadata;
   if (namespace === undefined) return [];
   const pods = caches.of(PODS);
-  const short = (type: ResourceType, lacksPod: (workload: KubeObject) => boolean): ShortWorkload[] =>
+  const short = <T extends Workload>(type: ResourceType<T>, lacksPod: (workload: T) => boolean): ShortWorkload[] =>
     caches
       .of(type)
       .list(namespace)
@@ -45,23 +48,17 @@ export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): Short
  */
 export async function rejectedPod(client: KubeClient, { type, object }: ShortWorkload): Promise<Rejection | undefined> {
   const failure = type === DEPLOYMENTS ? trueCondition(object, 'ReplicaFailure') : await lastCreation(client, object);
-  if (failure?.reason !== 'FailedCreate' || !REJECTED.test(failure.message)) return undefined;
+  const { reason, message = '' } = failure ?? {};
+  if (reason !== 'FailedCreate' || !REJECTED.test(message)) return undefined;
   const { namespace, name } = object.metadata;
   return {
     reason: rejectionReasons.PodRejected,
-    message: `${type.kind} ${namespace}/${name} cannot create its pod: ${quote(failure.message)}`,
+    message: `${type.kind} ${namespace}/${name} cannot create its pod: ${quote(message)}`,
   };
 }
 
-interface CoreEvent extends KubeObject {
-  reason: string;
-  message: string;
-  lastTimestamp?: string | null;
-  eventTime?: string | null;
-}
-
 async function lastCreation(client: KubeClient, { metadata }: KubeObject): Promise<CoreEvent | undefined> {
-  const { items } = await client.list<CoreEvent>(CORE_EVENTS, {
+  const { items } = await client.list(CORE_EVENTS, {
     namespace: metadata.namespace!,
     fieldSelector: `involvedObject.uid=${metadata.uid}`,
   });
@@ -78,8 +75,6 @@ function isOwnedBy({ metadata }: KubeObject, owner: string | undefined): boolean
   return metadata.ownerReferences?.some(({ uid }) => uid === owner) === true;
 }
 
-function trueCondition({ status }: KubeObject, wanted: string): Condition | undefined {
-  return (status?.conditions as Condition[] | undefined)?.find(
-    ({ type, status }) => type === wanted && status === 'True',
-  );
+function trueCondition({ status }: Workload, wanted: string): { reason?: string; message?: string } | undefined {
+  return status?.conditions?.find(({ type, status }) => type === wanted && status === 'True');
 }

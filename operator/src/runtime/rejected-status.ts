@@ -1,4 +1,4 @@
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Condition, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { getCondition, readyFrom, removeCondition, setCondition, type Verdict } from './conditions.ts';
 import type { Rejection } from './rejection.ts';
 
@@ -47,13 +47,13 @@ export function outranksRejection({ kind }: Verdict): boolean {
  * @param health the verdict without the rejection; undefined if the reconcile ended before reaching one
  */
 export function notReady(
-  object: KubeObject,
+  object: ResourceWithStatus,
   conditions: readonly Condition[],
   applied: Rejection,
   health: Verdict | undefined,
   now: Date,
 ): object {
-  const stored = getCondition(object.status?.conditions as Condition[] | undefined, 'Ready');
+  const stored = getCondition(object.status?.conditions, 'Ready');
   const previous = {
     ...object.status,
     conditions: [...(stored ? [stored] : []), ...removeCondition(conditions, 'Ready')],

@@ -24,6 +24,7 @@ import {
 import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { deny } from '../../test/kube/policy-testing.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
@@ -62,10 +63,11 @@ let client: KubeClient;
 let operator: TestOperator;
 
 const keyOf = (type: ResourceType, name: string): Key => (type.namespaced ? { namespace, name } : { name });
-const exists = (type: ResourceType, name: string) => eventually(() => client.get(type, keyOf(type, name)), name);
+const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+  eventually(() => client.get(type, keyOf(type, name)), name);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, keyOf(type, name), { status }, { subresource: 'status' });
-const condition = (object: KubeObject, type: string) => getCondition(object.status?.conditions as Condition[], type);
+const condition = (object: UntypedObject, type: string) => getCondition(object.status?.conditions as Condition[], type);
 
 /** Triggers a reconcile, so that the test does not wait for the retry. */
 const touch = (type: ResourceType, name: string) =>
@@ -78,14 +80,14 @@ function until(type: ResourceType, name: string, wanted: string, holds: (found?:
   }, `${type.kind} ${name}: condition ${wanted} with ${holds}`);
 }
 
-async function expectRejected(type: ResourceType, name: string, reason: string, text: RegExp): Promise<KubeObject> {
+async function expectRejected(type: ResourceType, name: string, reason: string, text: RegExp): Promise<UntypedObject> {
   const object = await until(type, name, 'Applied', (found) => text.test(found?.message ?? ''));
   expect(condition(object, 'Applied')).toMatchObject({ status: 'False', reason });
   expect(condition(object, 'Ready')).toMatchObject({ status: 'False', message: expect.stringMatching(text) });
   const fieldSelector = `involvedObject.uid=${object.metadata.uid},type=Warning,reason=${reason}`;
   await eventually(async () => {
-    const { items } = await client.list<KubeObject & { message: string }>(CORE_EVENTS, { fieldSelector });
-    return items.some(({ message }) => text.test(message));
+    const { items } = await client.list(CORE_EVENTS, { fieldSelector });
+    return items.some(({ message }) => text.test(message!));
   }, 'a Warning event');
   return object;
 }
@@ -105,7 +107,7 @@ async function recordCreation({ apiVersion, kind, metadata }: KubeObject, reason
     reason,
     message: `pods "${metadata.name}-0" is forbidden: exceeded quota: compute`,
     lastTimestamp: '2026-01-01T00:00:00Z',
-  } as KubeObject);
+  });
 }
 
 shortenRequeues();
@@ -173,7 +175,7 @@ describe('a serving QuorumNode', () => {
     await allow();
     await until(QUORUMNODES, name, 'Applied', (found) => found === undefined);
     const { containers } = (await exists(STATEFULSETS, name)).spec.template.spec;
-    expect(containers[0].resources.limits.memory).toBe('1073741824');
+    expect(containers[0]?.resources?.limits?.memory).toBe('1073741824');
   });
 
   it('reports a rejected restart and releases the rollout lock', async () => {
@@ -182,7 +184,7 @@ describe('a serving QuorumNode', () => {
     await expectRejected(QUORUMNODES, name, 'WriteRejected', /delete Pod \S+\/member-0/);
     await eventually(async () => {
       const lease = await client.get(LEASES, { namespace: operatorNamespace, name: leaseName(consortium) });
-      return lease?.spec.holderIdentity === '';
+      return lease?.spec?.holderIdentity === '';
     }, 'the lock is free');
     await allow();
     await expectCleared(QUORUMNODES, name);
@@ -227,7 +229,7 @@ it('a QuorumBackup reports a rejected Job, and then its rejected pod', async () 
   await expectRejected(QUORUMBACKUPS, 'nightly', 'WriteRejected', /create Job \S+\/nightly-.*not on a Friday/);
   await allow();
   await expectCleared(QUORUMBACKUPS, 'nightly');
-  const job = await exists(JOBS, (await exists(QUORUMBACKUPS, 'nightly')).status.running.name);
+  const job = await exists(JOBS, (await exists(QUORUMBACKUPS, 'nightly')).status!.running!.name);
   await recordCreation(job);
   await expectRejected(QUORUMBACKUPS, 'nightly', 'PodRejected', /Job \S+ .*pod/);
   await recordCreation(job, 'SuccessfulCreate');
@@ -236,7 +238,7 @@ it('a QuorumBackup reports a rejected Job, and then its rejected pod', async () 
 
 describe('a Consortium', () => {
   const summarizes = (text: string) =>
-    eventually(async () => (await exists(CONSORTIUMS, consortium)).status.summary.includes(text), text);
+    eventually(async () => (await exists(CONSORTIUMS, consortium)).status!.summary!.includes(text), text);
 
   it('reports a rejected member directory and keeps counting its nodes', async () => {
     const allow = await deny(client, namespace, CONFIGMAPS);
@@ -267,7 +269,7 @@ describe('a Consortium', () => {
   });
 
   it('reports the rejected Namespace of a new organization and keeps its records', async () => {
-    const before = (await exists(CONSORTIUMS, consortium)).status;
+    const before = (await exists(CONSORTIUMS, consortium)).status!;
     const allow = await deny(client, `${consortium}-charlie`, NAMESPACES, 'CREATE');
     const organizations = ['alpha', 'bravo', 'charlie'].map((name) => ({ name }));
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });

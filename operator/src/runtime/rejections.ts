@@ -1,5 +1,5 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Condition, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { getCondition, removeCondition, type Verdict } from './conditions.ts';
 import type { Outcome } from './controller.ts';
@@ -32,13 +32,13 @@ const FIRST_POD_MS = 3_000;
 export class Rejections {
   readonly #deps: RejectionDeps;
   readonly #type: ResourceType;
-  readonly #object: KubeObject;
+  readonly #object: ResourceWithStatus;
   readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
   #interrupted = false;
   #lacksPod = false;
   #reported = false;
 
-  constructor(deps: RejectionDeps, type: ResourceType, object: KubeObject) {
+  constructor(deps: RejectionDeps, type: ResourceType, object: ResourceWithStatus) {
     this.#deps = deps;
     this.#type = type;
     this.#object = object;
@@ -94,7 +94,7 @@ export class Rejections {
     await this.#findRejectedPods();
     const object = this.#object;
     const now = this.#deps.now();
-    const stored = object.status?.conditions as Condition[] | undefined;
+    const stored = object.status?.conditions;
     const { first } = this;
     const generation = object.metadata.generation ?? 0;
     const applied = getCondition(withRejection(stored, APPLIED, first ?? this.#found[0], generation, now), APPLIED);

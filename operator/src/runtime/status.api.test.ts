@@ -1,12 +1,13 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CUSTOMRESOURCEDEFINITIONS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countRequests, eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { expect, it } from 'vitest';
 import { ignoring, StatusWriter } from './status.ts';
 
-const WIDGETS: ResourceType = {
+const WIDGETS: ResourceType<UntypedObject> = {
   group: 'status-writer.example.io',
   version: 'v1',
   plural: 'widgets',
@@ -174,5 +175,5 @@ it('skips the write if the object was deleted or recreated', async () => {
   expect(await client.get(WIDGETS, key)).toBeUndefined();
   await create(client, namespace);
   expect((await writer.write(WIDGETS, widget, { observedGeneration: 1 })).changed).toBe(false);
-  expect(((await client.get(WIDGETS, key)) as KubeObject).status).toEqual({ observedGeneration: -1 });
+  expect((await client.get(WIDGETS, key))?.status).toEqual({ observedGeneration: -1 });
 });

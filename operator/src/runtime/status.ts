@@ -31,9 +31,9 @@ export class StatusWriter {
    * @param equal compares two statuses, for example ignoring timestamps. Defaults to deep equality that ignores the
    * order of conditions.
    */
-  async write<T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    object: KubeObject,
+  async write<T extends KubeObject>(
+    type: ResourceType<T>,
+    object: KubeObject & { status?: object },
     own: object,
     equal: (live: unknown, next: unknown) => boolean = sameStatus,
   ): Promise<{ object: T; changed: boolean }> {
@@ -68,7 +68,7 @@ export class StatusWriter {
   }
 
   async #apply<T extends KubeObject>(
-    type: ResourceType,
+    type: ResourceType<T>,
     object: KubeObject,
     status: object,
   ): Promise<{ object: T; changed: boolean }> {
@@ -76,11 +76,8 @@ export class StatusWriter {
     // The API server ignores the UID in a status write, so the resource version guards against a recreated object.
     const { resourceVersion } = object.metadata;
     const metadata = { ...keyOf(object), ...(resourceVersion === undefined ? {} : { resourceVersion }) };
-    const written = await this.#client.applyStatus<T>(
-      type,
-      { apiVersion, kind, metadata, status },
-      { fieldManager: this.#fieldManager },
-    );
+    const manifest = { apiVersion, kind, metadata, status };
+    const written = await this.#client.applyStatus(type, manifest, { fieldManager: this.#fieldManager });
     const version = written.metadata.resourceVersion;
     this.#writes.remember(`${typeName(type)}/${written.metadata.uid}`, version, status);
     return { object: written, changed: version !== resourceVersion };

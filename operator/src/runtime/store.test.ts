@@ -1,20 +1,20 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Store } from './store.ts';
 
-const object = (namespace: string, name: string, colour: string): KubeObject => ({
+const object = (namespace: string, name: string, colour: string): UntypedObject => ({
   apiVersion: 'v1',
   kind: 'Thing',
   metadata: { namespace, name },
   colour,
 });
 
-const byColour = (thing: KubeObject) => [thing.colour as string];
+const byColour = (thing: UntypedObject) => [thing.colour as string];
 
 describe('Store', () => {
   it('finds objects by key, namespace and index', () => {
-    const store = new Store({ colour: byColour });
+    const store = new Store<UntypedObject>({ colour: byColour });
     store.set(object('n', 'a', 'red'));
     store.set(object('m', 'b', 'red'));
     expect(store.get({ namespace: 'n', name: 'a' })?.colour).toBe('red');
@@ -33,7 +33,7 @@ describe('Store', () => {
     });
     fc.assert(
       fc.property(fc.array(change), fc.array(change), (before, after) => {
-        const store = new Store();
+        const store = new Store<UntypedObject>();
         const play = (changes: typeof before) => {
           for (const { namespace, name, colour, delete: gone } of changes) {
             if (gone) {
@@ -46,7 +46,7 @@ describe('Store', () => {
         play(before);
         store.addIndexer('colour', byColour);
         play(after);
-        const names = (list: KubeObject[]) =>
+        const names = (list: UntypedObject[]) =>
           list.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort();
         for (const colour of ['red', 'blue']) {
           expect(names(store.byIndex('colour', colour))).toEqual(

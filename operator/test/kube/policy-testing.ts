@@ -3,6 +3,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { apiVersionOf, type KubeObject, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { onTestFinished } from 'vitest';
 
 const admission = (plural: string, kind: string): ResourceType => ({
@@ -29,7 +30,7 @@ export async function deny(
   message = "'not on a Friday'",
 ): Promise<() => Promise<void>> {
   const metadata = { name: `deny-${randomUUID()}` };
-  const create = (kind: ResourceType, spec: object): Promise<KubeObject> =>
+  const create = (kind: ResourceType<UntypedObject>, spec: object): Promise<KubeObject> =>
     client.create(kind, { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata, spec });
   const rule = ({ group, plural }: ResourceType, operations: string[]): object => ({
     apiGroups: [group],

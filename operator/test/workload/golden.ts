@@ -1,4 +1,5 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { stringify } from 'yaml';
 
 /** Renders manifests as one YAML text for golden files. Secret data is decoded, and embedded JSON is expanded. */
@@ -8,7 +9,7 @@ export function goldenText(manifests: readonly KubeObject[]): string {
     .join('---\n');
 }
 
-function readable(manifest: KubeObject): KubeObject {
+function readable(manifest: UntypedObject): KubeObject {
   const decode = manifest.kind === 'Secret';
   if (!decode && manifest.kind !== 'ConfigMap') return manifest;
   const { data, ...rest } = manifest;

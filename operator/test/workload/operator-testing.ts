@@ -7,10 +7,13 @@ import {
 } from '@quorum-operator/common/api/resources.ts';
 import { FIELD_MANAGER, GROUP, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES, NAMESPACES } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { pino } from 'pino';
 import { readConfig } from '../../src/base/config.ts';
 import { consortiumController } from '../../src/controllers/consortium/controller.ts';
@@ -52,7 +55,8 @@ export async function prepareCluster(kubeconfig: string, operatorNamespace: stri
  * expired Lease to be renewed.
  */
 async function deleteLeftovers(client: KubeClient): Promise<void> {
-  for (const type of [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS, LEASES]) {
+  const types: ResourceType[] = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS, LEASES];
+  for (const type of types) {
     const { items } = await client.list(type, type === LEASES ? { fieldSelector: `metadata.name=${LEASE_NAME}` } : {});
     // An admission policy of an earlier test file may refuse. A leftover only costs time.
     await Promise.allSettled(
@@ -127,7 +131,7 @@ export async function startControllers(
 }
 
 /** A Development consortium of alpha and bravo, with one validator each. Namespaces are `<name>-<organization>`. */
-export function testConsortium(name: string): KubeObject {
+export function testConsortium(name: string): UntypedObject {
   const organizations = ['alpha', 'bravo'];
   return {
     apiVersion: `${GROUP}/v1alpha1`,
@@ -144,7 +148,7 @@ export function testConsortium(name: string): KubeObject {
 }
 
 /** A namespaced custom resource in organization alpha. */
-export function testMember(consortium: string, kind: string, name: string, spec: object): KubeObject {
+export function testMember(consortium: string, kind: string, name: string, spec: object): UntypedObject {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind,
@@ -154,7 +158,7 @@ export function testMember(consortium: string, kind: string, name: string, spec:
 }
 
 /** Builds a pod from a StatefulSet's template, with the PVC that the StatefulSet controller would add. */
-export function podOf(statefulSet: KubeObject): KubeObject {
+export function podOf(statefulSet: StatefulSet): Pod {
   const { template } = statefulSet.spec;
   const name = `${statefulSet.metadata.name}-0`;
   const data = { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } };
@@ -162,6 +166,6 @@ export function podOf(statefulSet: KubeObject): KubeObject {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: statefulSet.metadata.namespace!, ...template.metadata },
-    spec: { ...template.spec, volumes: [...template.spec.volumes, data] },
+    spec: { ...template.spec, volumes: [...template.spec.volumes!, data] },
   };
 }

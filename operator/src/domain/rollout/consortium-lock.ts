@@ -1,7 +1,7 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { microTime } from '../../runtime/micro-time.ts';
 
 const POD = 'quorum-operator.io/pod';
@@ -73,14 +73,14 @@ export class ConsortiumLock {
     if (this.#known.get(consortium)?.node === node) await this.#write(consortium, lease, undefined);
   }
 
-  async #read(consortium: string): Promise<KubeObject | undefined> {
+  async #read(consortium: string): Promise<Lease | undefined> {
     const lease = await this.#client.get(LEASES, { namespace: this.#namespace, name: leaseName(consortium) });
     this.#known.set(consortium, lease && holderOf(lease));
     return lease;
   }
 
   /** @returns false on a write conflict */
-  async #write(consortium: string, lease: KubeObject | undefined, holder: Holder | undefined): Promise<boolean> {
+  async #write(consortium: string, lease: Lease | undefined, holder: Holder | undefined): Promise<boolean> {
     const key = { namespace: this.#namespace, name: leaseName(consortium) };
     const content = {
       annotations: {
@@ -119,8 +119,8 @@ export function leaseName(consortium: string): string {
   return `rollout-${consortium}`;
 }
 
-function holderOf({ metadata, spec }: KubeObject): Holder | undefined {
-  const node: unknown = spec?.holderIdentity;
+function holderOf({ metadata, spec }: Lease): Holder | undefined {
+  const node = spec?.holderIdentity;
   if (typeof node !== 'string' || node === '') return undefined;
   const { [POD]: pod = '', [PURPOSE]: purpose, [FROM_BLOCK]: fromBlock } = metadata.annotations ?? {};
   return {

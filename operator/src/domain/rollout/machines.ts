@@ -1,22 +1,20 @@
+import type { KubeNode, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NODES, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { isDraining } from '../node-drain.ts';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
 /** The name of the pod's Kubernetes node, if that is cordoned or being removed. */
-export function cordonedMachine(informers: Informers, pod: KubeObject | undefined): string | undefined {
-  const name: unknown = pod?.spec?.nodeName;
+export function cordonedMachine(informers: Informers, pod: Pod | undefined): string | undefined {
+  const name = pod?.spec?.nodeName;
   if (typeof name !== 'string') return undefined;
   return isDraining(informers.of(NODES).get({ name })) ? name : undefined;
 }
 
 /** Maps a Kubernetes node that is cordoned or being removed to the owners of its pods, for a watch. */
-export function onCordonedMachine(
-  informers: Informers,
-  keysOf: (pod: KubeObject) => Key[],
-): (machine: KubeObject) => Key[] {
+export function onCordonedMachine(informers: Informers, keysOf: (pod: Pod) => Key[]): (machine: KubeNode) => Key[] {
   return (machine) =>
     isDraining(machine)
       ? informers

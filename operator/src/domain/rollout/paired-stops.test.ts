@@ -1,7 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, observeServing, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
@@ -19,7 +21,7 @@ const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000).toISOS
 type Change = NonNullable<Parameters<typeof pod>[0]> & { uid?: string; age?: number };
 
 function podOf(owner: KubeObject, component: string, ordinal = 0) {
-  return ({ uid = 'old', age = 30, ...change }: Change = {}): KubeObject => {
+  return ({ uid = 'old', age = 30, ...change }: Change = {}): Pod => {
     const { metadata, ...rest } = pod(change);
     const held = { ...metadata.labels, [labels.component]: component, [labels.instance]: owner.metadata.name };
     const name = `${owner.metadata.name}-${ordinal}`;
@@ -34,7 +36,7 @@ const startedAt = ago(3600);
 const running = { geth: { state: { running: { startedAt } } } };
 const backOff = { ready: false, geth: { state: { waiting: { reason: 'CrashLoopBackOff' } } } };
 
-function world(pods: readonly KubeObject[], node: QuorumNode = member) {
+function world(pods: readonly Pod[], node: QuorumNode = member) {
   const clock = { now: NOW };
   const deleted: string[] = [];
   const of = (type: ResourceType) => ({
@@ -52,7 +54,7 @@ function world(pods: readonly KubeObject[], node: QuorumNode = member) {
 }
 
 describe('a Tessera restart', () => {
-  it.each<[string, KubeObject[], string | undefined]>([
+  it.each<[string, Pod[], string | undefined]>([
     ['waits for a node that is stopping', [ofMember({ deleting: true })], 'alpha-member'],
     ['waits for a node that is starting', [ofMember({ ready: false })], 'alpha-member'],
     ['does not wait for a serving node', [ofMember()], undefined],
@@ -71,7 +73,7 @@ describe('a Tessera restart', () => {
 });
 
 describe('a node restart', () => {
-  it.each<[string, KubeObject[], string | undefined]>([
+  it.each<[string, Pod[], string | undefined]>([
     ['waits for a restarting Tessera', [ofManager({ ready: false })], 'alpha-tessera'],
     ['does not wait while a second Tessera pod is serving', [ofManager({ ready: false }), second()], undefined],
     ['does not wait for a Tessera in a crash loop', [ofManager(backOff)], undefined],
@@ -142,7 +144,7 @@ describe('a member that fails to start', () => {
     return { ...made, status: { ...made.status, conditions } };
   };
 
-  it.each<[string, Change, KubeObject[], boolean]>([
+  it.each<[string, Change, Pod[], boolean]>([
     ['lacks Tessera when no Tessera pod exists', ended(10), [], true],
     ['lacks Tessera when the Tessera pod is not Ready', ended(10), [ofManager({ ready: false })], true],
     ['lacks Tessera until geth is retried after Tessera became Ready', ended(10), [readyFor(4)], true],

@@ -1,8 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { isSame, managerOf, type TransactionManager } from '../tessera/node-link.ts';
 import { isRestarting, podsOf } from '../tessera/pod-state.ts';
@@ -35,7 +36,7 @@ export class PairedStops {
   nodeAway(tessera: TesseraNode): string | undefined {
     const { informers } = this.#deps;
     const manager = keyOf(tessera) as TransactionManager;
-    return nodesOf(informers.of<KubeObject>(QUORUMNODES), tessera.spec.consortiumRef.name)
+    return nodesOf(informers.of(QUORUMNODES), tessera.spec.consortiumRef.name)
       .filter((node) => !node.metadata.deletionTimestamp && isSame(managerOf(node), manager))
       .find((node) => {
         const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
@@ -50,13 +51,13 @@ export class PairedStops {
   }
 
   /** Records that pods of a node or Tessera are being stopped. */
-  note(of: Key, pods: readonly KubeObject[]): void {
+  note(of: Key, pods: readonly Pod[]): void {
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
     this.#stopped.set(keyString(of), { pods: uids, at: this.#deps.now().getTime() });
   }
 
   /** A pod that is crashing, unschedulable or stuck does not count as restarting. */
-  #isAway(of: Key, pods: readonly KubeObject[]): boolean {
+  #isAway(of: Key, pods: readonly Pod[]): boolean {
     const now = this.#deps.now();
     const stopped = this.#stopped.get(keyString(of));
     const noted = stopped !== undefined && now.getTime() - stopped.at < SHOWN_MS;
@@ -68,8 +69,8 @@ export class PairedStops {
 }
 
 /** Whether geth exited and has not been retried since Tessera became available. The next retry should succeed. */
-export function lacksManager(pod: KubeObject, manager: readonly KubeObject[]): boolean {
+export function lacksManager(pod: Pod, manager: readonly Pod[]): boolean {
   const triedAt = gethTriedAt(pod)?.getTime();
-  const served = (one: KubeObject) => podIsReady(one) && (readySince(one)?.getTime() ?? 0) + FOUND_MS <= triedAt!;
+  const served = (one: Pod) => podIsReady(one) && (readySince(one)?.getTime() ?? 0) + FOUND_MS <= triedAt!;
   return triedAt !== undefined && !manager.some(served);
 }

@@ -1,8 +1,9 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
+import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -193,7 +194,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
       now: () => new Date(now * 1000),
       doors: doorsAt(sealed(validators, begin), begin),
       client: { delete: async (_: ResourceType, key: Key) => deleted.push(key.name) },
-      applier: { apply: async (_: ResourceType, { spec }: KubeObject) => opened.push(spec.maxUnavailable) },
+      applier: { apply: async (_: ResourceType, { spec }: PodDisruptionBudget) => opened.push(spec.maxUnavailable) },
       informers: {
         of: (type: ResourceType) => ({
           byIndex: () => [node],

@@ -1,8 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { isSame, managerInPod, type TransactionManager } from '../tessera/node-link.ts';
 import { podsOf } from '../tessera/pod-state.ts';
@@ -35,7 +36,7 @@ export class TesseraOutages {
   }
 
   /** Plans the deletion of the pods, or renews the plan. Returns the names of the nodes that have yet to stop. */
-  plan(tessera: TesseraNode, pods: readonly KubeObject[]): string[] {
+  plan(tessera: TesseraNode, pods: readonly Pod[]): string[] {
     const stopped = this.#current(keyOf(tessera))?.stopped ?? new Set<string>();
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
     this.#plans.set(keyString(keyOf(tessera)), { pods: uids, renewedAt: this.#deps.now().getTime(), stopped });
@@ -85,16 +86,16 @@ export class TesseraOutages {
   /**
    * Uses the pod and not the spec, because a change of `spec.tesseraRef` takes effect only when the pod is replaced.
    */
-  #nodesUsing(tessera: TesseraNode): { id: string; name: string; pod: KubeObject | undefined }[] {
+  #nodesUsing(tessera: TesseraNode): { id: string; name: string; pod: Pod | undefined }[] {
     const { informers } = this.#deps;
     const isOwn = ({ metadata, spec }: QuorumNode): boolean =>
       !metadata.deletionTimestamp && spec.organization === tessera.spec.organization;
-    return nodesOf(informers.of<KubeObject>(QUORUMNODES), tessera.spec.consortiumRef.name)
+    return nodesOf(informers.of(QUORUMNODES), tessera.spec.consortiumRef.name)
       .filter(isOwn)
       .flatMap((node) => {
         const key = keyOf(node);
-        const pod = informers.of<KubeObject>(PODS).get({ ...key, name: podName(key.name) });
-        const used = managerInPod(pod ?? informers.of<KubeObject>(STATEFULSETS).get(key)?.spec?.template);
+        const pod = informers.of(PODS).get({ ...key, name: podName(key.name) });
+        const used = managerInPod(pod ?? informers.of(STATEFULSETS).get(key)?.spec?.template);
         return isSame(used, keyOf(tessera) as TransactionManager) ? { id: keyString(key), name: key.name, pod } : [];
       });
   }

@@ -56,6 +56,6 @@ it.each([
   const observation = observe({ tessera: tesseraNode({ image }) });
   const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
   const { affinity } = tesseraStatefulSet(frameOf(observation), { ...plan, regions: ['eu'] }).spec.template.spec;
-  expect(affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution).toEqual(preferred);
-  expect(affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms).toHaveLength(1);
+  expect(affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution).toEqual(preferred);
+  expect(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms).toHaveLength(1);
 });

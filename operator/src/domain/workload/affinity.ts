@@ -1,5 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Affinity, PodAffinityTerm } from '@quorum-operator/common/kube/manifests.ts';
 import type { DatabasePods } from './database-pods.ts';
 import type { Environment } from './resources.ts';
 
@@ -9,7 +10,7 @@ const HOSTNAME = 'kubernetes.io/hostname';
  * Keeps the consortium's node, Tessera and database pods on separate hosts.
  * @param database an additional database to avoid, whose pods lack the operator's labels
  */
-function apart(consortiumName: string, database: DatabasePods | undefined): Record<string, unknown> {
+function apart(consortiumName: string, database: DatabasePods | undefined): Affinity['podAntiAffinity'] {
   const consortium = { matchLabels: { [labels.consortium]: consortiumName } };
   return {
     requiredDuringSchedulingIgnoredDuringExecution: [
@@ -27,7 +28,7 @@ function apart(consortiumName: string, database: DatabasePods | undefined): Reco
 }
 
 /** A term without `namespaces` applies to the pod's own namespace. */
-function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): Record<string, unknown> {
+function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): PodAffinityTerm {
   return {
     topologyKey: HOSTNAME,
     ...(namespace ? { namespaces: [namespace] } : {}),
@@ -39,9 +40,9 @@ function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): Record
  * Prefers the zone with the fewest validators of the consortium. A topology spread constraint would count one namespace only.
  * It is a preference, because a validator whose volume is bound, or whose cluster has one zone or none, must still be scheduled.
  */
-function acrossZones(consortiumName: string): Record<string, unknown> {
+function acrossZones(consortiumName: string): Affinity['podAntiAffinity'] {
   const consortium = { [labels.consortium]: consortiumName };
-  const podAffinityTerm = {
+  const podAffinityTerm: PodAffinityTerm = {
     topologyKey: 'topology.kubernetes.io/zone',
     namespaceSelector: { matchLabels: consortium },
     labelSelector: { matchLabels: { ...consortium, [labels.component]: 'node', [labels.role]: 'validator' } },
@@ -56,7 +57,7 @@ export const REGION_LABEL = 'topology.kubernetes.io/region';
  * Restricts a pod to the regions. This also restricts its volume, which is provisioned where the pod is scheduled or
  * else pins the pod.
  */
-function within(regions: readonly string[]): Record<string, unknown> {
+function within(regions: readonly string[]): Affinity['nodeAffinity'] {
   const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
   return {
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [expression] }] },
@@ -70,7 +71,7 @@ const OFFICIAL_TESSERA = /(^|\/)quorumengineering\/tessera([:@]|$)/;
  * Node affinity for a pod with these images, if one of them exists only for amd64. It is a preference, because an arm64
  * node may emulate amd64, as Docker Desktop does.
  */
-export function architecturePreference(images: readonly string[]): Record<string, unknown> | undefined {
+export function architecturePreference(images: readonly string[]): Affinity['nodeAffinity'] {
   if (!images.some((image) => OFFICIAL_TESSERA.test(image))) return undefined;
   const preference = { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['amd64'] }] };
   return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
@@ -91,14 +92,14 @@ export interface Placement {
 
 /** Builds the `affinity` field of a pod spec. Returns an empty object if the pod may run anywhere. */
 export function podAffinity({ environment, consortium, role, regions, database, image = '' }: Placement): {
-  affinity?: Record<string, unknown>;
+  affinity?: Affinity;
 } {
   const podAntiAffinity = {
     ...(environment === 'Production' ? apart(consortium, database) : {}),
     ...(role === 'Validator' ? acrossZones(consortium) : {}),
   };
   const nodeAffinity = { ...(regions.length > 0 ? within(regions) : {}), ...architecturePreference([image]) };
-  const affinity = {
+  const affinity: Affinity = {
     ...(Object.keys(nodeAffinity).length > 0 ? { nodeAffinity } : {}),
     ...(Object.keys(podAntiAffinity).length > 0 ? { podAntiAffinity } : {}),
   };

@@ -1,6 +1,5 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { CONTROLLERREVISIONS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 
 /**
@@ -13,13 +12,13 @@ export async function removeOldConfigurations(
 ): Promise<void> {
   const key = { namespace: of.namespace, name: of.name };
   const pods = deps.informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list(of.namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === of.name);
   const held = [deps.informers.of(STATEFULSETS).get(key), ...pods];
   const text = JSON.stringify(held.map((object) => object?.spec));
   const old = deps.informers
-    .of<KubeObject>(SECRETS)
+    .of(SECRETS)
     .list(of.namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === of.name && metadata.labels[of.label] === of.value)
     .filter(({ metadata }) => !text.includes(`"${metadata.name}"`));

@@ -1,23 +1,11 @@
 /** Containers that exit and are restarted, as the kubelet reports them. */
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { errorIn } from './log-error.ts';
 
 export interface Exit {
   readonly exitCode?: number;
   readonly reason?: string;
   readonly message?: string;
-}
-
-export interface ContainerStatus {
-  readonly name: string;
-  readonly ready?: boolean;
-  readonly restartCount?: number;
-  readonly state?: {
-    readonly waiting?: { readonly reason?: string; readonly message?: string };
-    readonly running?: { readonly startedAt?: string };
-    readonly terminated?: Exit;
-  };
-  readonly lastState?: { readonly terminated?: Exit };
 }
 
 export interface Crash {
@@ -40,8 +28,8 @@ const SIGNALS = 128;
  * @param answers whether each container responds, overriding the kubelet's `ready`: geth has no readiness probe, and a
  * sidecar is not ready while the main container is down
  */
-export function crashOf(pod: KubeObject, answers: Readonly<Record<string, boolean>> = {}): Crash | undefined {
-  const init: ContainerStatus[] = pod.status?.initContainerStatuses ?? [];
+export function crashOf(pod: Pod, answers: Readonly<Record<string, boolean>> = {}): Crash | undefined {
+  const init = pod.status?.initContainerStatuses ?? [];
   const statuses: ContainerStatus[] = [
     ...init.filter(({ state }) => state?.terminated?.exitCode !== 0),
     ...(pod.status?.containerStatuses ?? []),
@@ -58,7 +46,7 @@ export function crashOf(pod: KubeObject, answers: Readonly<Record<string, boolea
 }
 
 /** Returns the `Crash.message` of a container in CrashLoopBackOff. */
-export function crashMessage(pod: KubeObject, { name, lastState }: ContainerStatus): string {
+export function crashMessage(pod: Pod, { name, lastState }: ContainerStatus): string {
   return describe(pod, name, lastState?.terminated ?? {}, true).message;
 }
 
@@ -69,13 +57,13 @@ const PROBE_LAG_MS = 30_000;
  * Whether the pod's readiness changed well after this run began. If so, an earlier exit is not the cause of the current
  * problem.
  */
-function hasServed(pod: KubeObject, { state }: ContainerStatus): boolean {
-  const conditions: { type: string; lastTransitionTime?: string }[] = pod.status?.conditions ?? [];
+function hasServed(pod: Pod, { state }: ContainerStatus): boolean {
+  const conditions = pod.status?.conditions ?? [];
   const changed = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
   return Date.parse(changed) > Date.parse(state?.running?.startedAt ?? '') + PROBE_LAG_MS;
 }
 
-function describe({ metadata }: KubeObject, container: string, exit: Exit, repeats: boolean): Crash {
+function describe({ metadata }: Pod, container: string, exit: Exit, repeats: boolean): Crash {
   const { exitCode, reason, message = '' } = exit;
   const isOutOfMemory = reason === 'OOMKilled';
   const code = exitCode === undefined ? '' : `, ${repeats ? 'last ' : ''}exit code ${exitCode}`;

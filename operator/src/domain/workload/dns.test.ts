@@ -1,12 +1,12 @@
 import { dnsFailure } from '@quorum-operator/common/contracts/dns.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, test } from 'vitest';
 import { blameDns, dnsCondition } from './dns.ts';
 
 const servers = ['10.96.0.10'];
 const report = (reachable: boolean) => ({ pod: 'a-0', dns: { reachable, servers } });
 const exited = (message: string, ready = false) =>
-  ({ status: { initContainerStatuses: [{ ready, lastState: { terminated: { message } } }] } }) as unknown as KubeObject;
+  ({ status: { initContainerStatuses: [{ ready, lastState: { terminated: { message } } }] } }) as unknown as Pod;
 const known = [{ type: 'DnsReachable' }];
 
 test.each([

@@ -1,6 +1,8 @@
 /** The cluster's DNS, and the status of pods that cannot reach it. */
+
 import { type DnsStatus, dnsFailure, dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import type { DnsRule } from '../../base/config.ts';
 import type { NewCondition, Verdict } from '../../runtime/conditions.ts';
 
@@ -29,12 +31,6 @@ export interface DnsReport {
   readonly dns?: DnsStatus | undefined;
 }
 
-interface InitStatus {
-  readonly ready?: boolean;
-  readonly state?: { readonly terminated?: { readonly message?: string } };
-  readonly lastState?: { readonly terminated?: { readonly message?: string } };
-}
-
 /**
  * Condition DnsReachable. It is absent until a pod has reported.
  * @param pods searched for an init container that failed for lack of DNS, before the sidecar could start
@@ -42,7 +38,7 @@ interface InitStatus {
 export function dnsCondition(
   previous: readonly Pick<Condition, 'type'>[] | undefined,
   reports: readonly DnsReport[],
-  pods: readonly KubeObject[] = [],
+  pods: readonly Pod[] = [],
 ): DnsCondition[] {
   const [failure] = [
     ...reports.flatMap(({ pod, dns }) => (dns?.reachable === false ? [dnsFailure(pod, dns.servers)] : [])),
@@ -56,8 +52,8 @@ export function dnsCondition(
   return [{ type: TYPE, status: 'Unknown', reason: 'NotObserved', message: 'No pod has reported its DNS status.' }];
 }
 
-function initFailures({ status }: KubeObject): string[] {
-  return ((status?.initContainerStatuses ?? []) as InitStatus[])
+function initFailures({ status }: Pod): string[] {
+  return (status?.initContainerStatuses ?? [])
     .filter(({ ready }) => !ready)
     .flatMap(({ state, lastState }) => dnsFailureIn((state?.terminated ?? lastState?.terminated)?.message ?? '') ?? []);
 }

@@ -12,8 +12,8 @@ export function doorTarget(informers: Informers, node: QuorumNode): DoorTarget |
   const { name, namespace } = node.metadata;
   const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
   const authority = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
-  const caBundle: unknown = authority?.data?.['ca.crt'];
-  const address: unknown = pod?.status?.podIP;
+  const caBundle = authority?.data?.['ca.crt'];
+  const address = pod?.status?.podIP;
   if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
   return { address, servername: `${name}.${namespace}.svc`, caBundle };
 }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 
 /** The address at which peers outside the cluster reach a node or Tessera. */
 export type ExternalEndpoint =
@@ -22,7 +22,7 @@ interface Exposed {
   /** `spec.exposure` */
   readonly exposure?: { readonly type: ExposureType; readonly address?: string | undefined } | undefined;
   /** Service `<name>-p2p-external`. */
-  readonly service?: KubeObject | undefined;
+  readonly service?: Service | undefined;
 }
 
 /**
@@ -45,8 +45,7 @@ export function endpointOf(exposed: Exposed): ExternalEndpoint {
     return { kind: 'invalid', message };
   }
   if (type === 'Address') return { kind: 'known', host: given.host, port: given.port ?? exposed.port };
-  const nodePort: unknown = service?.spec?.ports?.[0]?.nodePort;
-  const port = given.port ?? (typeof nodePort === 'number' ? nodePort : undefined);
+  const port = given.port ?? service?.spec?.ports?.[0]?.nodePort;
   return port === undefined
     ? pending(exposed, 'has not been assigned a node port yet')
     : { kind: 'known', host: given.host, port };
@@ -63,10 +62,9 @@ function pending({ name, what }: Exposed, lacks: string): ExternalEndpoint {
  * Prefers an IP address to a host name, which peers resolve only once. The primary IP family comes first, so adding a
  * second family changes nothing.
  */
-function balancerHost(service: KubeObject | undefined): string | undefined {
-  const ingress: unknown = service?.status?.loadBalancer?.ingress;
-  if (!Array.isArray(ingress)) return undefined;
-  const hosts = (ingress as { ip?: string; hostname?: string }[]).flatMap(({ ip, hostname }) => ip || hostname || []);
+function balancerHost(service: Service | undefined): string | undefined {
+  const ingress = service?.status?.loadBalancer?.ingress ?? [];
+  const hosts = ingress.flatMap(({ ip, hostname }) => ip || hostname || []);
   const primary = service?.spec?.ipFamilies?.[0] === 'IPv6' ? 6 : 4;
   return hosts.find((host) => isIP(host) === primary) ?? hosts.find((host) => isIP(host) !== 0) ?? hosts[0];
 }

@@ -1,10 +1,10 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, test } from 'vitest';
 import { endpointOf } from './exposure.ts';
 import { withClassCondition, withSettings } from './external-service.ts';
 
 const type = 'LoadBalancer';
-const service = (spec: object = {}): KubeObject => ({
+const service = (spec: object = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'a-p2p-external', namespace: 'n' },

@@ -1,5 +1,6 @@
 /** Settings that `spec.exposure` adds to Service `<name>-p2p-external`. */
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 
 export const serviceReasons = {
@@ -23,7 +24,7 @@ export interface ServiceSettings {
  * Adds the user's settings to the Service. An existing load balancer keeps its class: the field is immutable, and a new Service
  * would lose the address that other members have configured.
  */
-export function withSettings(service: KubeObject, settings?: ServiceSettings, live?: KubeObject): KubeObject {
+export function withSettings(service: Service, settings?: ServiceSettings, live?: Service): Service {
   if (!settings) return service;
   const { ipFamilyPolicy } = settings;
   const loadBalancerClass = classToApply(settings, live);
@@ -39,17 +40,17 @@ export function withSettings(service: KubeObject, settings?: ServiceSettings, li
   };
 }
 
-function classToApply({ type, loadBalancerClass }: ServiceSettings, live: KubeObject | undefined): string | undefined {
+function classToApply({ type, loadBalancerClass }: ServiceSettings, live: Service | undefined): string | undefined {
   if (type !== 'LoadBalancer') return undefined;
   if (live?.spec?.type !== 'LoadBalancer') return loadBalancerClass;
-  const current: string | undefined = live.spec.loadBalancerClass;
+  const current = live.spec.loadBalancerClass;
   return current === loadBalancerClass || live.metadata.annotations?.[REQUESTED] ? current : undefined;
 }
 
 /** Condition LoadBalancerClassApplied exists only while it is False. Ready is not affected, since the old load balancer still works. */
 export function withClassCondition(
   conditions: readonly Condition[],
-  { settings, live }: { readonly settings: ServiceSettings | undefined; readonly live: KubeObject | undefined },
+  { settings, live }: { readonly settings: ServiceSettings | undefined; readonly live: Service | undefined },
   observedGeneration: number,
   now: Date,
 ): Condition[] {

@@ -1,4 +1,5 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
+import type { Container } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from './hardened-command.ts';
 import { containerSecurityContext } from './security.ts';
 
@@ -12,7 +13,7 @@ export function gethScript(
   script: string,
   env: Readonly<Record<string, string>>,
   uid: number = uids.geth,
-): Record<string, unknown> {
+): Container {
   return {
     name,
     image,

@@ -21,7 +21,7 @@ export async function growVolume(
   const key = { namespace: owner.metadata.namespace!, name: claimName };
   // The PVC of a signer's database lacks the label that the cache selects.
   const claim = informers.of(PERSISTENTVOLUMECLAIMS).get(key) ?? (await client.get(PERSISTENTVOLUMECLAIMS, key));
-  const present: unknown = claim?.spec?.resources?.requests?.storage;
+  const present = claim?.spec?.resources?.requests?.storage;
   const [has, wanted] = [parseQuantity(present), parseQuantity(size)];
   if (has === undefined || wanted === undefined || has >= wanted) return;
   try {

@@ -1,8 +1,9 @@
+import type { BuiltIn, OfKind } from '@quorum-operator/common/kube/manifests.ts';
 import { controllerReference, type KubeObject } from '@quorum-operator/common/kube/types.ts';
 
-interface ManifestOptions {
+interface ManifestOptions<Kind> {
   readonly apiVersion: string;
-  readonly kind: string;
+  readonly kind: Kind;
   readonly name: string;
   readonly namespace: string;
   readonly labels: Record<string, string>;
@@ -12,7 +13,10 @@ interface ManifestOptions {
 }
 
 /** Builds a manifest from its metadata and a body with the spec or data. */
-export function manifest(options: ManifestOptions, body: Record<string, unknown>): KubeObject {
+export function manifest<Kind extends BuiltIn['kind']>(
+  options: ManifestOptions<Kind>,
+  body: NoInfer<Omit<OfKind<Kind>, keyof KubeObject>>,
+): OfKind<Kind> {
   return {
     apiVersion: options.apiVersion,
     kind: options.kind,
@@ -24,7 +28,7 @@ export function manifest(options: ManifestOptions, body: Record<string, unknown>
       ...(options.owner ? { ownerReferences: [controllerReference(options.owner)] } : {}),
     },
     ...body,
-  };
+  } as OfKind<Kind>;
 }
 
 /** Encodes values for a Secret's `data` or a ConfigMap's `binaryData`. */

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 
 /** A peer of a NetworkPolicy rule (networking.k8s.io/v1). */
 export interface PolicyPeer {
@@ -54,7 +55,7 @@ export function policySpec(
   podLabels: Readonly<Record<string, string>>,
   ingress: readonly PolicyRule[],
   egress: readonly PolicyRule[],
-): Record<string, unknown> {
+): NetworkPolicy['spec'] {
   const ports = (rule: PolicyRule) => [{ port: rule.port, protocol: 'TCP' }];
   const open = (rules: readonly PolicyRule[]) => rules.filter((rule) => rule.anyPeer || rule.peers.length > 0);
   return {

@@ -2,7 +2,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, test } from 'vitest';
 import { observe, quorumNode } from '../../../test/quorum-node/testing.ts';
 import { nodeStatefulSet } from '../../controllers/quorum-node/build/stateful-set.ts';
@@ -57,8 +58,8 @@ describe('a pod template', () => {
   const template = (settings?: PodSettings) => withPodSettings(built, settings).spec.template;
 
   test('gets the settings and keeps every field that its builder set', () => {
-    const { labels, annotations } = built.spec.template.metadata;
-    const overwritten = (map: object) => ({
+    const { labels, annotations } = built.spec.template.metadata!;
+    const overwritten = (map: object = {}) => ({
       ...Object.fromEntries(Object.keys(map).map((key) => [key, 'x'])),
       team: 'a',
     });
@@ -89,7 +90,7 @@ describe('a pod template', () => {
     const annotations = { 'linkerd.io/inject': 'enabled', 'sidecar.istio.io/inject': 'true' };
     const { metadata } = template({ annotations, labels: { 'istio.io/dataplane-mode': 'ambient' } });
     expect(metadata).toMatchObject({ annotations, labels: { 'istio.io/dataplane-mode': 'ambient' } });
-    expect(metadata.labels['sidecar.istio.io/inject']).toBeUndefined();
+    expect(metadata!.labels!['sidecar.istio.io/inject']).toBeUndefined();
   });
 
   test('spreads over pods of the same component and role unless a selector is given', () => {
@@ -176,21 +177,21 @@ test("backup Jobs inherit their node's scheduling and the pull Secrets for the r
 });
 
 describe('a Job', () => {
-  const released: KubeObject = {
+  const released: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: { name: 'job', uid: 'job' },
-    spec: { template: { metadata: { labels: {} }, spec: {} } },
+    spec: { template: { metadata: { labels: {} }, spec: { containers: [] } } },
   };
   const before = { priorityClassName: 'before' };
   const podOf = (status: object, uid = 'job') =>
-    ({ metadata: { name: 'pod', ownerReferences: [{ uid }] }, status }) as unknown as KubeObject;
+    ({ metadata: { name: 'pod', ownerReferences: [{ uid }] }, status }) as unknown as Pod;
   const tainted = {
     conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'taint' }],
   };
   const notPulled = { initContainerStatuses: [{ name: 'a', state: { waiting: { reason: 'ImagePullBackOff' } } }] };
 
-  test.each<[string, object, KubeObject[], boolean]>([
+  test.each<[string, object, Pod[], boolean]>([
     ['whose pod is unschedulable', { active: 1 }, [podOf(tainted)], true],
     ['whose image cannot be pulled', { active: 1 }, [podOf(notPulled)], true],
     ['whose pod was rejected', {}, [], true],

@@ -1,6 +1,8 @@
 /** Applies `spec.pod` and the chart's `podDefaults` to workloads. docs/pods.md describes the rules. */
+
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
+import type { Deployment, Job, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { shortHash, stableJson } from './hash.ts';
 
@@ -50,16 +52,19 @@ function union<T>(below: readonly T[] = [], above: readonly T[] = []): T[] {
  * precedence.
  * @param layers see mergePodSettings
  */
-export function withPodSettings(workload: KubeObject, ...layers: readonly (PodSettings | undefined)[]): KubeObject {
+export function withPodSettings<T extends StatefulSet | Deployment | Job>(
+  workload: T,
+  ...layers: readonly (PodSettings | undefined)[]
+): T {
   const { labels: added, annotations, topologySpreadConstraints, ...scheduling } = mergePodSettings(...layers);
-  const { metadata, spec } = workload.spec.template;
+  const { metadata = {}, spec } = workload.spec.template;
   const spread = topologySpreadConstraints?.map((constraint) => ({
     ...constraint,
     labelSelector: constraint.labelSelector ?? { matchLabels: peerLabels(metadata.labels) },
   }));
   // Istio and Kuma also read these keys as annotations, which our label would overrule.
   const meshLabels = Object.entries(NO_SERVICE_MESH.labels).filter(([key]) => annotations?.[key] === undefined);
-  const template = {
+  const template: PodTemplateSpec = {
     metadata: {
       ...metadata,
       labels: { ...Object.fromEntries(meshLabels), ...added, ...metadata.labels },
@@ -77,7 +82,7 @@ export function withPodSettings(workload: KubeObject, ...layers: readonly (PodSe
  * Selects pods of the same component and role. The workload's own selector would spread nothing, because a QuorumNode
  * has one pod.
  */
-function peerLabels(own: Readonly<Record<string, string>>): Record<string, string> {
+function peerLabels(own: Readonly<Record<string, string>> = {}): Record<string, string> {
   const keys: readonly string[] = [labels.name, labels.component, labels.role];
   return Object.fromEntries(Object.entries(own).filter(([key]) => keys.includes(key)));
 }

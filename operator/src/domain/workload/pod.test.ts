@@ -1,20 +1,20 @@
 import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, it } from 'vitest';
 import { podRevision } from './pod.ts';
 
 const pod = (revision: string) =>
-  ({ metadata: { name: 'a-0', labels: { 'controller-revision-hash': revision } } }) as unknown as KubeObject;
+  ({ metadata: { name: 'a-0', labels: { 'controller-revision-hash': revision } } }) as unknown as Pod;
 const container = (fields: object) => ({ 'f:spec': { 'f:template': { 'f:spec': { 'f:containers': fields } } } });
 const ours = { manager: FIELD_MANAGER, operation: 'Apply', fieldsV1: container({ 'k:{"name":"geth"}': { '.': {} } }) };
 const theirs = { manager: 'kubectl', operation: 'Update', fieldsV1: container({ 'k:{"name":"spy"}': { '.': {} } }) };
 
-function statefulSet(containers: string[], managedFields: object[], observedGeneration = 3): KubeObject {
+function statefulSet(containers: string[], managedFields: object[], observedGeneration = 3): StatefulSet {
   return {
     metadata: { name: 'a', generation: 3, managedFields },
     spec: { template: { spec: { containers: containers.map((name) => ({ name })) } } },
     status: { observedGeneration, updateRevision: 'new' },
-  } as unknown as KubeObject;
+  } as unknown as StatefulSet;
 }
 
 it("a pod is outdated only once its StatefulSet's controller has observed a newer template", () => {

@@ -1,21 +1,21 @@
 import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { removalOfAdditions } from '../../runtime/additions.ts';
-import { type ContainerStatus, crashMessage } from './crash.ts';
+import { crashMessage } from './crash.ts';
 
 /** Name of the first pod of a StatefulSet. */
 export function podName(statefulSet: string): string {
   return `${statefulSet}-0`;
 }
 
-export function podIsReady(pod: KubeObject): boolean {
-  const conditions = (pod.status?.conditions ?? []) as { type: string; status: string }[];
+export function podIsReady(pod: Pod): boolean {
+  const conditions = pod.status?.conditions ?? [];
   return conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
 }
 
 /** Time of the last transition of the pod's Ready condition, in either direction. Undefined without the condition. */
-export function readySince(pod: KubeObject): Date | undefined {
-  const conditions = (pod.status?.conditions ?? []) as { type: string; lastTransitionTime?: string | null }[];
+export function readySince(pod: Pod): Date | undefined {
+  const conditions = pod.status?.conditions ?? [];
   const time = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime;
   return time ? new Date(time) : undefined;
 }
@@ -25,7 +25,7 @@ export function readySince(pod: KubeObject): Date | undefined {
  * the newest template. It is also `unknown` while the template has manual additions that the operator is about to
  * remove, because a new pod would run them.
  */
-export function podRevision(statefulSet: KubeObject, pod: KubeObject): 'current' | 'outdated' | 'unknown' {
+export function podRevision(statefulSet: StatefulSet, pod: Pod): 'current' | 'outdated' | 'unknown' {
   const { status } = statefulSet;
   if (!status?.updateRevision || (status.observedGeneration ?? 0) < (statefulSet.metadata.generation ?? 0))
     return 'unknown';
@@ -34,8 +34,8 @@ export function podRevision(statefulSet: KubeObject, pod: KubeObject): 'current'
 }
 
 /** Returns the image and digest that the kubelet reports for a container. */
-export function runningImage(pod: KubeObject | undefined, container: string): { image?: string; digest?: string } {
-  const statuses = (pod?.status?.containerStatuses ?? []) as { name: string; image?: string; imageID?: string }[];
+export function runningImage(pod: Pod | undefined, container: string): { image?: string; digest?: string } {
+  const statuses = pod?.status?.containerStatuses ?? [];
   const status = statuses.find((entry) => entry.name === container);
   const digest = /sha256:[0-9a-f]{64}/.exec(status?.imageID ?? '')?.[0];
   return { ...(status?.image ? { image: status.image } : {}), ...(digest ? { digest } : {}) };
@@ -56,21 +56,13 @@ const STARTING = new Set(['PodInitializing', 'ContainerCreating']);
  * Finds why a pod is not running now: it is unschedulable, an image cannot be pulled, or a container is in
  * CrashLoopBackOff.
  */
-export function podTrouble(pod: KubeObject): PodTrouble | undefined {
-  const conditions = (pod.status?.conditions ?? []) as {
-    type: string;
-    status: string;
-    reason?: string;
-    message?: string;
-  }[];
+export function podTrouble(pod: Pod): PodTrouble | undefined {
+  const conditions = pod.status?.conditions ?? [];
   const scheduled = conditions.find((condition) => condition.type === 'PodScheduled');
   if (scheduled?.status === 'False' && scheduled.reason === 'Unschedulable') {
     return { kind: 'unschedulable', message: scheduled.message ?? 'no Kubernetes node can run it' };
   }
-  const statuses: ContainerStatus[] = [
-    ...(pod.status?.initContainerStatuses ?? []),
-    ...(pod.status?.containerStatuses ?? []),
-  ];
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const status of statuses) {
     const waiting = status.state?.waiting;
     if (!waiting?.reason || STARTING.has(waiting.reason)) continue;

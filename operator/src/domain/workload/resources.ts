@@ -1,13 +1,9 @@
+import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 
 export type Environment = 'Production' | 'Development';
 
 type Amounts = Readonly<Record<string, string | number>>;
-
-export interface ResourceRequirements {
-  readonly requests?: Amounts | undefined;
-  readonly limits?: Amounts | undefined;
-}
 
 type Workload = 'geth' | 'tessera' | 'sidecar' | 'init' | 'largeGenesis' | 'backup';
 

@@ -1,8 +1,10 @@
+import type { PodSecurityContext, PodSpec, SecurityContext } from '@quorum-operator/common/kube/manifests.ts';
+
 /**
  * Builds a container security context for Pod Security `restricted`. Each container has its own UID: the sidecar reads
  * the /proc entries of the other containers, and only a different UID keeps it out of their memory and environment.
  */
-export function containerSecurityContext(uid: number): Record<string, unknown> {
+export function containerSecurityContext(uid: number): SecurityContext {
   return {
     runAsNonRoot: true,
     runAsUser: uid,
@@ -18,7 +20,7 @@ export function containerSecurityContext(uid: number): Record<string, unknown> {
  * Builds the pod security context. `fsGroup` owns the volumes, so containers with different UIDs can read their Secrets
  * (mode 0440).
  */
-export function podSecurityContext(fsGroup: number): Record<string, unknown> {
+export function podSecurityContext(fsGroup: number): PodSecurityContext {
   return {
     runAsNonRoot: true,
     fsGroup,
@@ -29,7 +31,7 @@ export function podSecurityContext(fsGroup: number): Record<string, unknown> {
 }
 
 /** Pod spec fields that all of the operator's pods share. */
-export function podDefaults(fsGroup: number): Record<string, unknown> {
+export function podDefaults(fsGroup: number): Omit<PodSpec, 'containers'> {
   return {
     automountServiceAccountToken: false,
     enableServiceLinks: false,

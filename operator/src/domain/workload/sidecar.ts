@@ -1,15 +1,9 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { Container, EnvVar, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from './hardened-command.ts';
 import { REPORT_ERRORS } from './log-error.ts';
 import { containerResources, type Environment } from './resources.ts';
 import { containerSecurityContext } from './security.ts';
-
-export interface VolumeMount {
-  readonly name: string;
-  readonly mountPath: string;
-  readonly readOnly?: boolean;
-  readonly subPath?: string;
-}
 
 export interface SidecarOptions {
   readonly name: 'door' | 'companion';
@@ -17,7 +11,7 @@ export interface SidecarOptions {
   readonly configFile: string;
   readonly environment: Environment;
   readonly mounts: readonly VolumeMount[];
-  readonly env?: readonly { readonly name: string; readonly value: string }[];
+  readonly env?: readonly EnvVar[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
@@ -28,7 +22,7 @@ const ENTRY = '/app/main.mjs';
  * Builds a native sidecar: an init container with `restartPolicy: Always`, which starts before the main container and
  * stops after it. It has no startup probe, so that neither container waits for the other.
  */
-export function sidecarContainer(options: SidecarOptions): Record<string, unknown> {
+export function sidecarContainer(options: SidecarOptions): Container {
   return {
     name: options.name,
     image: options.image,
@@ -68,7 +62,7 @@ export function initSidecarContainer(
     readonly name: string;
     readonly command: string;
   },
-): Record<string, unknown> {
+): Container {
   return {
     name: options.name,
     image: options.image,

@@ -4,10 +4,11 @@ import { quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
 import { hsmSignerSpec } from '@quorum-operator/common/api/hsm-signer.ts';
 import { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { tesseraNodeSpec } from '@quorum-operator/common/api/tessera-node.ts';
+import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { containerResources, type ResourceRequirements } from './resources.ts';
+import { containerResources } from './resources.ts';
 
 const read = (file: string) => readFileSync(join(repository, file), 'utf8');
 const page = read('docs/sizing.md');

@@ -1,9 +1,9 @@
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { podTrouble } from './pod.ts';
 import { hasOtherSettings } from './pod-settings.ts';
 
-function podsOf(job: KubeObject, pods: readonly KubeObject[]): KubeObject[] {
+function podsOf(job: Job, pods: readonly Pod[]): Pod[] {
   return pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid));
 }
 
@@ -11,7 +11,7 @@ function podsOf(job: KubeObject, pods: readonly KubeObject[]): KubeObject[] {
  * Returns why the Job's pod does not start, such as a taint or an image pull error.
  * @param pods the pods of the Job's namespace
  */
-export function jobTrouble(job: KubeObject, pods: readonly KubeObject[]): string | undefined {
+export function jobTrouble(job: Job, pods: readonly Pod[]): string | undefined {
   return podsOf(job, pods).flatMap((pod) => podTrouble(pod)?.message ?? [])[0];
 }
 
@@ -20,9 +20,9 @@ export function jobTrouble(job: KubeObject, pods: readonly KubeObject[]): string
  * running or finished Job is left alone.
  * @param pods the pods of the Job's namespace
  */
-export function isStuckWithOldSettings(job: KubeObject, pods: readonly KubeObject[], settings: PodSettings): boolean {
+export function isStuckWithOldSettings(job: Job, pods: readonly Pod[], settings: PodSettings): boolean {
   const { conditions = [], active, failed, succeeded } = job.status ?? {};
-  const ended = (conditions as Condition[]).some(({ status }) => status === 'True');
+  const ended = conditions.some(({ status }) => status === 'True');
   if (ended || job.metadata.deletionTimestamp || !hasOtherSettings(job, settings)) return false;
   const own = podsOf(job, pods);
   // A Job without any pod had its pod rejected by admission.
@@ -30,16 +30,11 @@ export function isStuckWithOldSettings(job: KubeObject, pods: readonly KubeObjec
 }
 
 /** Termination message of the Job's most recently terminated pod; empty if there is none. */
-export function lastTerminationMessage(job: KubeObject, pods: readonly KubeObject[]): string {
+export function lastTerminationMessage(job: Job, pods: readonly Pod[]): string {
   const last = pods
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid))
-    .flatMap((pod): Terminated | [] => pod.status?.containerStatuses?.[0]?.state?.terminated ?? [])
+    .flatMap((pod) => pod.status?.containerStatuses?.[0]?.state?.terminated ?? [])
     .sort((one, other) => (one.finishedAt ?? '').localeCompare(other.finishedAt ?? ''))
     .at(-1);
   return last?.message ?? '';
-}
-
-interface Terminated {
-  readonly message?: string;
-  readonly finishedAt?: string;
 }
