@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { SignerObservation } from '../../src/controllers/hsm-signer/observation.ts';
 import type { PinReading, TokenReading } from '../../src/controllers/hsm-signer/readings.ts';
 
-/** Observations for tests: a signer of Development with a database, all as it should be, nothing made yet. */
+/** Test fixtures for a valid Development signer with a provisioned database and no token yet. */
 
 export const consortium = {
   apiVersion: 'quorum-operator.io/v1alpha1',

@@ -1,6 +1,6 @@
 /**
- * A stand-in for what external-snapshotter installs: the real group and names of VolumeSnapshots with a schema of our own, which knows only
- * what is used here, and its controller, played by whoever calls these functions. No volume is copied.
+ * A stand-in for external-snapshotter: a VolumeSnapshot CRD with the real group and names, and a minimal schema. The
+ * calling test acts as the snapshot controller. No volume is copied.
  */
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CUSTOMRESOURCEDEFINITIONS } from '@quorum-operator/common/kube/resources.ts';
@@ -25,7 +25,7 @@ const crd: KubeObject = {
   kind: 'CustomResourceDefinition',
   metadata: {
     name: NAME,
-    // the API server serves this group only with a word on who approved it
+    // The API server requires this annotation on CRDs in a k8s.io group.
     annotations: { 'api-approved.kubernetes.io': 'unapproved, a stand-in for tests' },
   },
   spec: {
@@ -60,7 +60,10 @@ const isServed = (client: KubeClient) =>
     () => false,
   );
 
-/** @param until waits for a condition */
+/**
+ * Installs the CRD, and returns a function that removes it.
+ * @param until waits for a condition
+ */
 export async function installSnapshots(
   client: KubeClient,
   until: (condition: () => Promise<unknown>, what: string) => Promise<unknown>,
@@ -73,7 +76,7 @@ export async function installSnapshots(
   };
 }
 
-/** What the snapshot controller says of one. */
+/** Sets a snapshot's status, as the snapshot controller would. */
 export async function setSnapshot(
   client: KubeClient,
   { metadata }: KubeObject,

@@ -3,7 +3,7 @@ import type { PostgresReading, TesseraObservation } from '../../src/controllers/
 import type { KeyInUse } from '../../src/domain/tessera/gather-keys.ts';
 import { demoConsortium, directory } from '../quorum-node/testing.ts';
 
-/** Parts of observations for tests: a transaction manager of organization alpha in consortium `demo`. */
+/** Test fixtures for a TesseraNode of organization alpha in consortium `demo`. */
 
 export function tesseraNode(spec: Record<string, unknown> = {}): TesseraNode {
   return {
@@ -21,14 +21,14 @@ export function tesseraNode(spec: Record<string, unknown> = {}): TesseraNode {
   };
 }
 
-/** Its consortium, where organization alpha has a namespace for transaction managers. */
+/** The demo consortium with a dedicated Tessera namespace for organization alpha. */
 export const segmented = demoConsortium({
   organizations: ['alpha', 'bravo', 'charlie', 'delta'].map((name) =>
     name === 'alpha' ? { name, transactionManagers: 'Namespace' } : { name },
   ),
 });
 
-/** The manager in that namespace. */
+/** Returns a TesseraNode in alpha's dedicated namespace. */
 export function inSegment(spec: Record<string, unknown> = {}): TesseraNode {
   const tessera = tesseraNode({ segment: 'Namespace', ...spec });
   return { ...tessera, metadata: { ...tessera.metadata, namespace: 'demo-alpha-tessera' } };
@@ -46,7 +46,6 @@ export const keyReading: KeyInUse = {
   publicKey: PUBLIC_KEY,
 };
 
-/** A reading of a Postgres server; `authentication` and the like are for the test to change. */
 export function postgresReading(change: Partial<PostgresReading> = {}): PostgresReading {
   return {
     kind: 'postgres',
@@ -65,7 +64,7 @@ export function postgresReading(change: Partial<PostgresReading> = {}): Postgres
 
 const certificate = (name: string) => `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`;
 
-/** A transaction manager for which nothing is missing and nothing runs yet. */
+/** Returns the observation of a TesseraNode with all prerequisites and no pod yet. */
 export function observe(change: Partial<TesseraObservation> = {}): TesseraObservation {
   const members = directory();
   const tessera = (name: string) => ({

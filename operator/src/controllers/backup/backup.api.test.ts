@@ -201,7 +201,7 @@ describe('a QuorumBackup', () => {
       const observation = await gather(operator.deps, backup, true);
       return observation.leaving?.length === 1 && observation;
     };
-    expect(await eventually(read, 'its deletion is seen')).toMatchObject({ missing: [] });
+    expect(await eventually(read, 'the deletion is cached')).toMatchObject({ missing: [] });
     await secret('leaving-nodekey', { nodekey: 'YQ==' });
     const { nodes, sources } = await gather(operator.deps, backup, true);
     expect(nodes.map(({ metadata }) => metadata.name)).toEqual(['member']);
@@ -238,7 +238,7 @@ describe('a QuorumBackup', () => {
     expect(volumes).toEqual([{ name: 'destination', persistentVolumeClaim: { claimName: 'backups' } }]);
     expect(containers[0].volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
     await end(job!, { damaged: ['nightly-1'] }, 'prove');
-    const seen = await eventually(() => observeStore(operator.deps, backup), 'what the pod said', 30_000);
+    const seen = await eventually(() => observeStore(operator.deps, backup), 'the result of the check', 30_000);
     expect(seen).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
     // The check Job does not count as a backup Job.
     expect(await jobsOf()).toHaveLength(1);

@@ -215,7 +215,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await replicas(1);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy).toBeUndefined();
     await makePod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('restarts the node when the QuorumBackup is deleted during the copy', async () => {
@@ -226,7 +226,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await client.delete(QUORUMBACKUPS, { namespace, name: 'dropped' });
     await replicas(1);
     await makePod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('is aborted when the chain has halted and recovery needs the rollout lock', async () => {
@@ -256,7 +256,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await progress('True', 'BlocksArrive');
     await client.delete(QUORUMBACKUPS, { namespace, name: 'halted' });
     await makePod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is given back', 60_000);
+    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('restarts the node when the node is suspended during the copy', async () => {

@@ -143,7 +143,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(claimOf(snapshot)).toBe('data-own-0');
     await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
     const told = async () => getCondition((await state()).conditions as Condition[], 'Ready')?.message;
-    await eventually(async () => (await told())?.includes('no class for this driver'), 'the error is told', 30_000);
+    await eventually(async () => (await told())?.includes('no class for this driver'), 'the error is reported', 30_000);
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
   });
 
@@ -152,7 +152,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     await client.patch(QUORUMBACKUPS, backup, { spec: { chainData: { nodeRef: { name: 'adopted' } } } });
     const snapshot = await awaited([before.metadata.name]);
     expect(claimOf(snapshot)).toBe('old-chain');
-    await eventually(async () => (await names()).length === 1, 'the one that nobody waits for is gone', 30_000);
+    await eventually(async () => (await names()).length === 1, 'the unused snapshot is deleted', 30_000);
     await setSnapshot(client, snapshot, { readyToUse: true });
     await succeed(await jobOf(snapshot));
     expect(await state()).toMatchObject({ snapshot: snapshot.metadata.name });
@@ -210,7 +210,11 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
       shown: 'ChainData (VolumeSnapshot, opened at block 1000)',
     });
     const { name } = trial.metadata;
-    await eventually(async () => !(await client.get(JOBS, { namespace, name })), 'the trial is removed', 30_000);
+    await eventually(
+      async () => !(await client.get(JOBS, { namespace, name })),
+      'the restore test Job is deleted',
+      30_000,
+    );
     await succeed(job);
   });
 
@@ -236,9 +240,13 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
     const { name } = (await tried(snapshot, 'state=unreadable\nwords=Fatal: corrupted\n')).metadata;
-    const failure = await eventually(async () => (await state()).lastFailure, 'it failed', 30_000);
+    const failure = await eventually(async () => (await state()).lastFailure, 'the failure is recorded', 30_000);
     expect(failure).toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining('Fatal: corrupted') });
-    await eventually(async () => !(await client.get(JOBS, { namespace, name })), 'the trial is removed', 30_000);
+    await eventually(
+      async () => !(await client.get(JOBS, { namespace, name })),
+      'the restore test Job is deleted',
+      30_000,
+    );
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
     expect(await names()).toEqual(before);
   });
@@ -249,7 +257,11 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const failed = await awaited(before);
     await setSnapshot(client, failed, { readyToUse: true });
     await end(await jobOf(failed), { ok: false, reason: 'RestoreFailed', message: 'one byte' });
-    await eventually(async () => (await state()).lastFailure?.name === failed.metadata.name, 'it failed', 30_000);
+    await eventually(
+      async () => (await state()).lastFailure?.name === failed.metadata.name,
+      'the failure is recorded',
+      30_000,
+    );
     await ask('three');
     const newer = await awaited([...before, failed.metadata.name]);
     expect(await names()).toContain(failed.metadata.name);

@@ -49,7 +49,7 @@ const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, {
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
-/** What the StatefulSet's controller does: it has seen the newest template, and calls it so. */
+/** Stands in for the StatefulSet controller: marks the current template as observed, with this revision name. */
 async function observed(updateRevision: string, name = 'box'): Promise<void> {
   const { metadata, spec } = (await get(STATEFULSETS, name))!;
   await setStatus(STATEFULSETS, name, {
@@ -76,7 +76,10 @@ const becomes = (name: string, reason: string) =>
     return condition?.reason === reason ? condition : undefined;
   }, `TesseraNode ${name} has reason ${reason}`);
 
-/** From the next template on the operator's cache stands still. @returns how often it was read */
+/**
+ * Freezes the operator's StatefulSet cache at revision `two`.
+ * @returns a function that counts the cache reads
+ */
 function stopCache(): () => number {
   const { informers } = operator.deps;
   const real = informers.of.bind(informers);
@@ -107,7 +110,7 @@ beforeAll(async () => {
     const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
     await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database }));
   }
-  // last, so that each manager starts with both in the directory
+  // Create the Consortium last, so that each Tessera starts with both in the directory.
   await client.create(CONSORTIUMS, testConsortium(consortium));
   for (const name of ['box', 'other']) {
     await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
@@ -122,7 +125,7 @@ afterAll(async () => {
   await client?.close();
 });
 
-it('a manager with one pod has a second one while that restarts, also when another process of the operator goes on', async () => {
+it('a single-replica Tessera has a second pod during its restart, across an operator restart', async () => {
   const old = (await get(PODS, 'box-0'))!;
   const before = (await get(STATEFULSETS, 'box'))!;
   expect(before.spec.replicas).toBe(1);
@@ -130,11 +133,11 @@ it('a manager with one pod has a second one while that restarts, also when anoth
   const reads = stopCache();
   await observed('two');
   await replicasBecome(2);
-  // what it reads of its StatefulSet is from before that; the second look shows that the first has ended
+  // Reconcile twice against the stale StatefulSet. The second read shows that the first reconcile has finished.
   for (const look of ['first', 'second']) {
     const last = reads();
     await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { labels: { look } } });
-    await eventually(() => reads() > last, 'it has looked again');
+    await eventually(() => reads() > last, 'another reconcile reads the cache');
   }
   await operator.stop();
   operator = await start();
@@ -154,11 +157,11 @@ it('a manager with one pod has a second one while that restarts, also when anoth
   await becomes('box', 'Serving');
   const { spec, metadata } = (await get(STATEFULSETS, 'box'))!;
   expect(spec.replicas).toBe(1);
-  // to two and back, once
+  // Scaled to two replicas and back exactly once.
   expect(metadata.generation! - before.metadata.generation!).toBe(2);
 });
 
-it('a new key decrypts until every pod has it and sends then, also when another process of the operator goes on', async () => {
+it('a new key becomes the sender only after every pod has it, across an operator restart', async () => {
   const keys = async () => {
     const { status } = (await get(TESSERANODES, 'box'))!;
     return { starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys, told: status.publicKeys };
@@ -168,14 +171,14 @@ it('a new key decrypts until every pod has it and sends then, also when another 
       const { starts, told } = await keys();
       return `${starts}` === `${expected}` && `${told}` === `${expected}`;
     }, `the keys are ${expected}`);
-  // that had waited for its turn
-  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other manager restarts');
+  // The other Tessera has been waiting for its turn since the previous test.
+  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other Tessera restarts');
   await serves('other-0', 'two');
   await becomes('other', 'Serving');
   const [old] = (await keys()).starts as [string];
   const asked = { 'quorum-operator.io/rotate-key': 'now' };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: asked } });
-  const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key is made');
+  const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key exists');
   const made = secretText(secret, 'publicKey')!;
   await become([old, made]);
 
@@ -191,12 +194,15 @@ it('a new key decrypts until every pod has it and sends then, also when another 
   await become([made, old]);
 });
 
-it('two pods stop together when they get another database', async () => {
+it('two pods stop together when their database changes', async () => {
   const template = async () => (await get(STATEFULSETS, 'box'))!.spec.template;
   const before = payloadAccess(await template())!.database;
   const spec = { replicas: 2, database: { postgres: { host: 'other.data.svc' } } };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec });
-  await eventually(async () => payloadAccess(await template())!.database !== before, 'it has another database');
+  await eventually(
+    async () => payloadAccess(await template())!.database !== before,
+    'the template has the new database',
+  );
   await observed('four');
   await eventually(async () => {
     const pods = await Promise.all(['box-0', 'box-1'].map((name) => get(PODS, name)));
@@ -205,10 +211,10 @@ it('two pods stop together when they get another database', async () => {
   await eventually(async () => {
     const { items } = await client.list(EVENTS, { namespace });
     return items.some(({ note }) => /^Restarting.*box-0.*box-1/.test(note));
-  }, 'an event tells of both');
+  }, 'an event names both pods');
 });
 
-it('a manager that nobody stands in for waits while its node restarts, and its node for it from the moment of its stop', async () => {
+it('a Tessera without a second pod and its node each wait while the other restarts', async () => {
   for (const name of ['box-0', 'box-1']) await serves(name, 'four');
   await becomes('box', 'Serving');
   const spec = { role: 'Member', tesseraRef: { name: 'other' } };
@@ -216,7 +222,7 @@ it('a manager that nobody stands in for waits while its node restarts, and its n
   const pod = podOf((await get(STATEFULSETS, 'other'))!);
   const held = { ...pod.metadata.labels, [labels.component]: 'node', [labels.instance]: 'member' };
   await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name: 'member-0', labels: held } });
-  await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is seen');
+  await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is cached');
 
   await observed('five', 'other');
   expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
@@ -224,16 +230,16 @@ it('a manager that nobody stands in for waits while its node restarts, and its n
   expect(paired.managerAway(node)).toBeUndefined();
 
   await setStatus(PODS, 'member-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
-  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the manager restarts', 30_000);
+  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the Tessera restarts', 30_000);
   expect(paired.managerAway(node)).toBe('other');
 });
 
-it('keeps the certificate of its database good when the spec asks for it no more: a rotation of the authority waits for it', async () => {
+it('keeps updating a database certificate that the spec no longer uses, so that a CA rotation can finish', async () => {
   const key = { namespace, name: 'box-database-tls' };
   const passwordSecretRef = { name: 'pg-password', key: 'password' };
   const database = { postgres: { certificate: null, passwordSecretRef } };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { database } });
   await becomes('box', 'DatabaseCredentialsNotFound');
   await client.patch(SECRETS, key, { data: { 'ca.crt': '' } });
-  await eventually(async () => secretText(await get(SECRETS, key.name), 'ca.crt'), 'it is as it should be');
+  await eventually(async () => secretText(await get(SECRETS, key.name), 'ca.crt'), 'ca.crt is restored');
 });

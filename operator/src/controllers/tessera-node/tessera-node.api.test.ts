@@ -85,7 +85,7 @@ afterAll(async () => {
 });
 
 describe('a TesseraNode', () => {
-  it('that comes before its Consortium names it', async () => {
+  it('reports ConsortiumNotFound when it is created before its Consortium', async () => {
     const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
     await client.create(
       TESSERANODES,
@@ -94,7 +94,7 @@ describe('a TesseraNode', () => {
     expect((await becomes('ConsortiumNotFound')).message).toContain(`Consortium ${consortium}`);
   });
 
-  it('gets its key, its configuration and its pod when the Consortium appears', async () => {
+  it('gets its key, configuration and StatefulSet when the Consortium appears', async () => {
     await client.create(CONSORTIUMS, testConsortium(consortium));
     const statefulSet = await exists(STATEFULSETS, 'box');
     const { publicKeys, url } = (await eventually(async () => {
@@ -111,7 +111,7 @@ describe('a TesseraNode', () => {
       ({ name }: { name: string }) => name === 'config',
     ).secret;
     expect((await get(SECRETS, secretName))?.immutable).toBe(true);
-    // Tessera reads no other from PEM
+    // Tessera reads only RSA keys from PEM.
     const certificate = secretText(await get(SECRETS, 'box-tls'), 'tls.crt');
     expect(inspect(certificate!).keyKind).toBe('rsa');
   });
@@ -123,7 +123,7 @@ describe('a TesseraNode', () => {
     await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
   });
 
-  it('is Ready when its pod is, and then the pod of an older template is replaced', async () => {
+  it('is Ready when its pod is, and replaces a pod with an outdated template', async () => {
     const statefulSet = (await get(STATEFULSETS, 'box'))!;
     const pod = podOf(statefulSet);
     pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
@@ -141,7 +141,7 @@ describe('a TesseraNode', () => {
     }, 'the outdated pod is deleted');
   });
 
-  it('that lost its key is stalled, and the key is not made anew', async () => {
+  it('stalls when its key is lost, and does not regenerate the key', async () => {
     const key = (await get(SECRETS, 'box-key'))!;
     await client.delete(SECRETS, { namespace, name: 'box-key' });
     expect((await becomes('KeyLost')).message).toContain('box-key');
@@ -150,7 +150,7 @@ describe('a TesseraNode', () => {
     await becomes('PodStarting');
   });
 
-  it('gives its nodes another authority at the word of a person, and the next pod trusts both', async () => {
+  it("starts rotating the nodes' CA on request, and the next pod trusts both CAs", async () => {
     const authority = async () => (await get(SECRETS, 'box-nodes-ca'))!;
     const old = secretText(await authority(), 'tls.crt')!;
     const annotations = { [ROTATE_ANNOTATION]: 'one' };
@@ -159,18 +159,18 @@ describe('a TesseraNode', () => {
       const name = configurationOf((await get(STATEFULSETS, 'box'))!.spec.template)!;
       const all = certificatesOf(secretText(await get(SECRETS, name), 'nodes-ca.crt') ?? '');
       return all.length === 2 ? all : undefined;
-    }, 'the next pod trusts two authorities');
+    }, 'the next pod trusts two CAs');
     expect(new Set(trusted)).toEqual(new Set([old, secretText(await authority(), 'next.crt')]));
     expect(secretText(await authority(), 'tls.crt')).toBe(old);
     const { certificates } = await eventually(async () => {
       const status = (await get(TESSERANODES, 'box'))!.status as { conditions: Condition[]; certificates: object[] };
       const rotating = getCondition(status.conditions, 'CertificatesValid')?.reason === 'AuthorityRotating';
       return rotating ? status : undefined;
-    }, 'its status tells of it');
+    }, 'the status reports the rotation');
     expect(certificates).toContainEqual(expect.objectContaining({ name: 'box-nodes-ca' }));
   });
 
-  it('asks for a larger volume at its claim, and tells when the cluster refuses', async () => {
+  it('requests a larger size on its PVC, and reports when the cluster refuses', async () => {
     const [{ metadata, spec }] = (await get(STATEFULSETS, 'box'))!.spec.volumeClaimTemplates;
     const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { ...metadata, namespace }, spec };
     await client.create(PERSISTENTVOLUMECLAIMS, { ...claim, metadata: { ...claim.metadata, name: 'data-box-0' } });
@@ -178,8 +178,8 @@ describe('a TesseraNode', () => {
     await eventually(async () => {
       const { items } = await client.list(EVENTS, { namespace });
       return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && /data-box-0.* 5Gi/.test(note));
-    }, 'an event tells that the volume stays');
-    // or it is asked again by the next run
+    }, 'an event reports the refused resize');
+    // Delete the PVC, or the operator would retry the resize in the next test.
     const key = { namespace, name: 'data-box-0' };
     await client.delete(PERSISTENTVOLUMECLAIMS, key);
     await client.patch(PERSISTENTVOLUMECLAIMS, key, { metadata: { finalizers: null } });
@@ -189,7 +189,7 @@ describe('a TesseraNode', () => {
     }, 'the status no longer reports the claim');
   });
 
-  it('is not touched by a second run', async () => {
+  it('causes no writes after an operator restart', async () => {
     await quiet();
     await operator.stop();
     const before = (await writesSeen()).length;

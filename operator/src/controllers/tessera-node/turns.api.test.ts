@@ -35,7 +35,7 @@ const NAMES = ['one', 'two', 'three'] as const;
 
 let client: KubeClient;
 let operator: TestOperator;
-/** How far the operator's clock is ahead. */
+/** Offset added to the operator's clock. */
 let aheadSeconds = 0;
 
 const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
@@ -69,13 +69,13 @@ const crashing = () => {
   };
 };
 
-/** Acts as the StatefulSet controller, which has seen the newest template. */
+/** Stands in for the StatefulSet controller: marks the current template as observed. */
 async function observed(name: string, updateRevision: string): Promise<void> {
   const { generation } = (await get(STATEFULSETS, name))!.metadata;
   await setStatus(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
 }
 
-/** Acts as StatefulSet controller, scheduler and kubelet. Each TesseraNode has a Kubernetes node of its own. */
+/** Stands in for the StatefulSet controller, scheduler and kubelet. Each TesseraNode has its own Kubernetes node. */
 async function replacePod(name: string, status: { phase: string }): Promise<void> {
   const key = { namespace, name: `${name}-0` };
   await client.delete(PODS, key, { gracePeriodSeconds: 0 });
@@ -87,7 +87,10 @@ async function replacePod(name: string, status: { phase: string }): Promise<void
   await setStatus(PODS, key.name, status);
 }
 
-/** The TesseraNode whose pod may be evicted. The budgets are read in one request, and never are two open. */
+/**
+ * Returns the TesseraNode whose pod may be evicted. Reads all budgets in one request, and asserts that at most one is
+ * open.
+ */
 async function evictable(): Promise<string | undefined> {
   const { items } = await client.list(PODDISRUPTIONBUDGETS, { namespace });
   const open = items.filter(({ spec }) => spec.maxUnavailable > 0).map(({ metadata }) => metadata.name);
@@ -142,8 +145,8 @@ afterAll(async () => {
   await client?.close();
 });
 
-describe('drains', () => {
-  it('a cordoned Kubernetes node that nobody drains passes the turn to one that is being deleted', async () => {
+describe('Tessera evictions', () => {
+  it('a cordoned but undrained Kubernetes node passes the turn to one that is being deleted', async () => {
     await cordon('one');
     await eventually(async () => (await evictable()) === 'one', 'the first pod may be evicted');
     // Karpenter's finalizer keeps a deleted Node until its pods are evicted.
@@ -154,7 +157,7 @@ describe('drains', () => {
     await says('one', /^Serving: .*cordoned/);
   });
 
-  it('an evicted pod that stays Pending is waited for, also by the next operator process, but not for ever', async () => {
+  it('a Pending replacement delays the next eviction for five minutes, across an operator restart', async () => {
     await replacePod('two', pending());
     await says('two', /^PodUnschedulable/);
     await operator.stop();
@@ -184,7 +187,7 @@ describe('a new sidecar image', () => {
   let first: string;
   const other = (): string => (first === 'one' ? 'two' : 'one');
 
-  it('reaches the others although a Tessera that was already failing fails with it', async () => {
+  it('is rolled out although an already failing Tessera fails with it', async () => {
     await setStatus(PODS, 'three-0', crashing());
     await says('three', /^ContainerFailing/);
     await release('test.local/sidecar:2');
@@ -195,13 +198,13 @@ describe('a new sidecar image', () => {
     first = await stopped(['one', 'two']);
   });
 
-  it('is stopped when a healthy Tessera fails with it, and the one that waits says for whom and what to do', async () => {
+  it('is held back when a healthy Tessera fails with it, and the waiting Tessera reports the remedy', async () => {
     await replacePod(first, crashing());
     await says(other(), new RegExp(`^RolloutWaiting: .*${namespace}/${first} failed to start .*sidecar:2.*delete pod`));
     expect((await get(PODS, `${other()}-0`))!.metadata.deletionTimestamp).toBeUndefined();
   });
 
-  it('goes on once any Tessera serves with it', async () => {
+  it('continues rolling out once any Tessera serves with it', async () => {
     await replacePod('three', ready());
     await stopped([other()]);
   });

@@ -30,7 +30,7 @@ const inVault = (name: string, publicKey: string, stores: object = {}) => ({
 const login = { roleId: 'role', secretId: 'secret' };
 const storeFiles = { 'store.jks': 'bytes', password: 'changeit' };
 
-/** One look at the manager, with these Secrets in its namespace; its status is kept for the next one. */
+/** Runs one reconcile with these Secrets in the namespace, and stores the status for the next. */
 async function look(tessera: TesseraNode, secrets: Record<string, Record<string, string>> = { login }) {
   const now = new Date('2026-03-01T12:00:00Z');
   const informers = { of: () => ({ get: () => undefined, list: () => [] }) };
@@ -44,7 +44,7 @@ async function look(tessera: TesseraNode, secrets: Record<string, Record<string,
   return headline(decide(observation));
 }
 
-/** A manager that has these keys, each in a vault. */
+/** Returns a reconciled TesseraNode with these vault keys. */
 async function having(...keys: object[]): Promise<TesseraNode> {
   const tessera = tesseraNode({ keys });
   expect(await look(tessera)).toBeUndefined();
@@ -54,7 +54,7 @@ const edit = (tessera: TesseraNode, ...keys: object[]) => {
   tessera.spec = tesseraNode({ keys }).spec;
 };
 
-it('another key in place of one in a vault is refused at every look, until the old one is listed or given up', async () => {
+it('replacing a vault key is refused on every reconcile until the old key is listed or forgotten', async () => {
   const tessera = await having(inVault('payloads', first));
   edit(tessera, inVault('payloads', second));
   for (let time = 0; time < 3; time += 1) {
@@ -68,7 +68,7 @@ it('another key in place of one in a vault is refused at every look, until the o
   expect(tessera.status!.publicKeys).toEqual([second, first]);
 
   edit(tessera, inVault('payloads', third), inVault('before', first));
-  // The name stands for the key that is there now.
+  // The entry's name refers to its new key, so it cannot forget the old one.
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: 'payloads' };
   expect((await look(tessera))?.reason).toBe('KeyRemoved');
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: `other, ${second}` };
@@ -76,7 +76,7 @@ it('another key in place of one in a vault is refused at every look, until the o
   expect(tessera.status!.publicKeys).toEqual([third, first]);
 });
 
-it('one key in two entries is refused, and either of them may go', async () => {
+it('one key in two entries is refused until either entry is removed', async () => {
   for (const kept of ['payloads', 'again']) {
     const tessera = await having(inVault('payloads', first), inVault('next', second));
     edit(tessera, inVault('payloads', first), inVault('next', second), inVault('again', first));
@@ -90,7 +90,7 @@ it('one key in two entries is refused, and either of them may go', async () => {
   }
 });
 
-it('an entry that was given up is listed on, and is in use no more', async () => {
+it('a forgotten entry stays in the status but is not current', async () => {
   const tessera = await having(inVault('payloads', second), inVault('before', first));
   edit(tessera, inVault('payloads', second));
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: 'before' };
@@ -101,7 +101,7 @@ it('an entry that was given up is listed on, and is in use no more', async () =>
   ]);
 });
 
-it('a vault in place of a sealed key takes none of the keys that rotation made', async () => {
+it('moving a rotated sealed key to a vault reports its earlier generations as removed', async () => {
   const sealed = (name: string, publicKey: string, current: boolean) =>
     ({ name, publicKey, source: 'hsmSealed', secretName: `alpha-tessera-${name}-sealed`, current }) as const;
   const tessera = tesseraNode({ keys: [inVault('payloads', third)] });
@@ -118,7 +118,7 @@ it('a vault in place of a sealed key takes none of the keys that rotation made',
 it.each([
   ['trust store', 'vault-trust', { trustStoreRef: store('vault-trust') }],
   ['key store', 'vault-client', { trustStoreRef: store('trusted'), keyStoreRef: store('vault-client') }],
-])('a %s of the vault that is not there, or lacks its password, is named', async (_, name, stores) => {
+])('a vault %s that is missing or lacks its password is reported by name', async (_, name, stores) => {
   const tessera = tesseraNode({ keys: [inVault('payloads', first, stores)] });
   const secrets = { login, trusted: storeFiles };
   const finding = await look(tessera, secrets);

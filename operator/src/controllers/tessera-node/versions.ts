@@ -1,7 +1,9 @@
-/** Releases of Tessera for which the configuration is made, the newest first; checked when a release of this operator is made. */
+/**
+ * Tessera releases that the generated configuration supports, newest first. Review this list for each operator release.
+ */
 const SUPPORTED = ['24.4.2', '24.4.1', '24.4.0'] as const;
 
-/** How a version that a running manager says of itself stands in the table. */
+/** Describes why a Tessera version is outdated or unsupported. Undefined for the newest supported release. */
 export function versionProblem(version: string): string | undefined {
   const release = /\d+\.\d+\.\d+/.exec(version)?.[0];
   if (release === SUPPORTED[0]) return undefined;
@@ -10,7 +12,6 @@ export function versionProblem(version: string): string | undefined {
   return `${version} is not one of the supported releases (${all})`;
 }
 
-/** Whether the configuration is made for it. */
 export function isSupported(version: string): boolean {
   const release = /\d+\.\d+\.\d+/.exec(version)?.[0];
   return SUPPORTED.some((one) => one === release);

@@ -5,12 +5,12 @@ import { DoorError } from '../../domain/gateway-client/errors.ts';
 import { podIsReady } from '../../domain/workload/pod.ts';
 import type { CompanionReading, TesseraObservation } from './observation.ts';
 
-/** How often a companion is asked, in milliseconds: an answer that is younger is used again. */
+/** Maximum age of a cached Tessera sidecar response, in milliseconds. */
 const POLL_MS = { ready: 25_000, notReady: 3_000 } as const;
-/** Seconds until it is asked again. */
+/** Requeue delay for polling the sidecars of a Ready TesseraNode. */
 export const ASK_AGAIN_SECONDS = 30;
 
-/** Remembers what the companion of each pod said last, and asks again when that is too old. */
+/** Caches each Tessera sidecar's status, and queries it again when the cached one is too old. */
 export class CompanionWatch {
   readonly #doors: Pick<DoorClient, 'managerStatus'>;
   readonly #now: () => Date;
@@ -21,7 +21,7 @@ export class CompanionWatch {
     this.#now = now;
   }
 
-  /** What each pod's companion says; undefined for one that has no address yet or stops. */
+  /** Returns each pod's sidecar status. Undefined for a pod that has no IP address yet or is terminating. */
   async read({ tessera, pods, authorities }: TesseraObservation): Promise<(CompanionReading | undefined)[]> {
     const { name, namespace } = tessera.metadata;
     return Promise.all(
@@ -38,7 +38,7 @@ export class CompanionWatch {
     );
   }
 
-  /** Forgets pods that are no more. */
+  /** Drops the cached responses of a TesseraNode's deleted pods. */
   keepOnly(pods: readonly KubeObject[], of: string): void {
     const uids = new Set(pods.map(({ metadata }) => `${of} ${metadata.uid}`));
     for (const key of this.#readings.keys()) if (key.startsWith(`${of} `) && !uids.has(key)) this.#readings.delete(key);

@@ -3,12 +3,12 @@ import { type BackupConfig, defaultStsEndpoint } from '@quorum-operator/common/c
 import { type PolicyRule, peersOfHost } from '../workload/network-policy.ts';
 import { serviceAccountNameOf } from './service-account.ts';
 
-/** A volume of the Job's pod and where it is mounted. */
+/** A volume of the Job's pod, with its mount path. */
 export interface PlannedVolume {
   readonly name: string;
   readonly mountPath: string;
   readonly source: Record<string, unknown>;
-  /** The container that tries the restore sees it, too. */
+  /** Whether the restore test's containers also mount it. */
   readonly proof: boolean;
   readonly readOnly: boolean;
 }
@@ -32,7 +32,10 @@ export const backupPaths = {
 /** The kubelet replaces the token before it expires. */
 const TOKEN_SECONDS = 3600;
 
-/** Where backups lie, as their pods see it, and what they need to get there. */
+/**
+ * Returns the destination's configuration for backup pods, and the volumes, egress and ServiceAccount that they need to
+ * reach it.
+ */
 export function destinationOf(backup: QuorumBackup): {
   config: BackupConfig['destination'];
   volumes: PlannedVolume[];

@@ -3,7 +3,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { childLabels, selectorLabels } from '../workload/labels.ts';
 import type { Environment } from '../workload/resources.ts';
 
-/** What every child of a QuorumBackup says about where it belongs. */
+/** Identity and ownership shared by all child objects of a QuorumBackup. */
 export interface BackupFrame {
   readonly owner: KubeObject;
   readonly name: string;

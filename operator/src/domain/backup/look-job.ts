@@ -9,21 +9,24 @@ import { destinationOf } from './destination.ts';
 import { backupLabels, backupSelector, frameOf } from './frame.ts';
 import { knownBackups } from './retention.ts';
 
-/** Not that of backups: their Jobs are counted by it. */
+/** Component label of destination check Jobs. It differs from that of backup Jobs, which are selected by component. */
 export const LOOK_COMPONENT = 'backup-look';
-/** On the Job: what it was made for, so that something new has the destination looked at again. */
+/** Job annotation that records what the check was created for. A different value triggers a new check. */
 export const LOOK_FOR_ANNOTATION = `${GROUP}/look-for`;
-/** On the Job: name of the last backup that was made before it. */
+/** Job annotation with the name of the last backup before the check. */
 export const LOOK_AFTER_ANNOTATION = `${GROUP}/look-after`;
 
-/** A volume may have to come from another machine. */
+/** Allows time to move a volume from another Kubernetes node. */
 const DEADLINE_SECONDS = 240;
 
 function lookLabels(backup: QuorumBackup): Record<string, string> {
   return { ...backupLabels(frameOf(backup)), [labels.component]: LOOK_COMPONENT };
 }
 
-/** NetworkPolicy `<backup>-look`: such a pod reaches the destination alone. Undefined for a volume, which takes no connection. */
+/**
+ * Builds NetworkPolicy `<backup>-look`, which lets a check pod reach only the destination. Undefined for a volume,
+ * which needs no network.
+ */
 export function lookNetworkPolicy(backup: QuorumBackup): KubeObject | undefined {
   const { egress } = destinationOf(backup);
   if (egress.length === 0) return undefined;
@@ -43,8 +46,8 @@ export function lookNetworkPolicy(backup: QuorumBackup): KubeObject | undefined 
 }
 
 /**
- * Job that looks at what is at the destination, and says so when it ends. It mounts the destination, read-only, or the credentials of the bucket, and
- * nothing else.
+ * Builds the Job that checks the destination and reports the result in its termination message. It mounts only the
+ * destination, read-only, or the bucket's credentials.
  */
 export function lookJob(backup: QuorumBackup, name: string, image: string, lookFor: string): KubeObject {
   const { namespace, owner } = frameOf(backup);
@@ -79,7 +82,7 @@ export function lookJob(backup: QuorumBackup, name: string, image: string, lookF
             shareProcessNamespace: false,
             restartPolicy: 'Never',
             terminationGracePeriodSeconds: 5,
-            // most volumes are on one machine at a time: that of the backup which is being made
+            // Prefer the Kubernetes node of a running backup, because most volumes attach to one node at a time.
             affinity: {
               podAffinity: {
                 preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: beside }],

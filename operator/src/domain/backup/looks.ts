@@ -6,14 +6,14 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { LOOK_AFTER_ANNOTATION, LOOK_COMPONENT } from './look-job.ts';
 
-/** A look at the destination of a QuorumBackup, which the checklist has made. */
+/** A check of a QuorumBackup's destination, requested by the checklist. */
 export interface Look {
   readonly job: KubeObject;
-  /** What came of it; undefined while it goes on, `lost` where its pod is gone with what it said. */
+  /** Undefined while the check runs, and `lost` if its pod was deleted before the result was read. */
   readonly outcome: Reading<StoreFindings> | 'lost' | undefined;
 }
 
-/** What was last seen at the destination; a look that failed has seen nothing. */
+/** Returns the result of the newest successful destination check. */
 export function lastSeen(informers: ControllerDeps['informers'], backup: QuorumBackup): DestinationSeen | undefined {
   for (const { job, outcome } of looksOf(informers, backup)) {
     if (typeof outcome !== 'object' || !('value' in outcome)) continue;
@@ -22,7 +22,7 @@ export function lastSeen(informers: ControllerDeps['informers'], backup: QuorumB
   return undefined;
 }
 
-/** Those that the cluster still has, newest first. */
+/** Returns the destination checks whose Jobs still exist, newest first. */
 export function looksOf(
   informers: ControllerDeps['informers'],
   { metadata: { name, namespace, uid } }: QuorumBackup,
@@ -35,7 +35,7 @@ export function looksOf(
       .of<KubeObject>(JOBS)
       .list(namespace)
       .filter(isIts)
-      // not those of a resource of before with the same name
+      // Ignore Jobs of a deleted QuorumBackup of the same name.
       .filter(({ metadata }) => !metadata.deletionTimestamp && metadata.ownerReferences?.some((one) => one.uid === uid))
       .sort((a, b) => (a.metadata.creationTimestamp! < b.metadata.creationTimestamp! ? 1 : -1))
       .map((job) => {
@@ -49,7 +49,7 @@ export function looksOf(
 
 interface Ended {
   readonly exitCode: number;
-  /** RFC 3339. */
+  /** RFC 3339 timestamp. */
   readonly finishedAt: string;
   readonly message?: string;
 }
@@ -81,14 +81,11 @@ function parse(message: string | undefined): LastLook | undefined {
   }
 }
 
-/**
- * What was seen, and when. A look that failed is a reading, too: it says why nothing is known. Absent means that nobody has
- * looked yet.
- */
+/** A timestamped observation, or the error that prevented it. An absent reading means that nothing was checked yet. */
 export type Reading<T> = { readonly at: Date; readonly value: T } | { readonly at: Date; readonly error: string };
 
 export interface DestinationSeen {
   readonly found: StoreFindings;
-  /** Name of the last backup that was made before somebody looked. */
+  /** Name of the last backup before the check. */
   readonly after?: string | undefined;
 }

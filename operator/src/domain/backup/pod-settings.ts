@@ -6,8 +6,8 @@ import type { ControllerDeps } from '../deps.ts';
 import { mergePodSettings } from '../workload/pod-settings.ts';
 
 /**
- * Pod settings of all Jobs of a backup. They must run where the volume of `chainData.nodeRef` can be mounted, and a restore test
- * runs the images of that node and of Tessera.
+ * Returns the pod settings for all of a backup's Jobs. The Jobs must run where the volume of `chainData.nodeRef` can be
+ * mounted, and a restore test pulls the images of that node and of Tessera.
  */
 export function backupPodSettings(
   { informers, config }: Pick<ControllerDeps, 'informers' | 'config'>,

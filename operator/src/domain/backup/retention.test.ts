@@ -52,7 +52,7 @@ function observed(of: QuorumBackup): BackupObservation {
   };
 }
 
-/** The resource after a Job has succeeded. */
+/** Returns the QuorumBackup after a Job has succeeded. */
 function after(before: QuorumBackup, name: string, more: object = {}): QuorumBackup {
   const createdAt = '2026-03-10T11:59:00Z';
   const outcome = { ok: true, backup: made(name, createdAt), kept: [{ name, verified: true }], ...more } as const;
@@ -65,7 +65,7 @@ const conditionOf = ({ status }: QuorumBackup, type: string) => status?.conditio
 describe('a good backup whose retention failed', () => {
   const failed = () => after(backup(), 'b1', { retentionFailure: '2 old backups could not be deleted', keptCount: 40 });
 
-  it('is a success, with a condition, an event and a metric of its own', async () => {
+  it('counts as a success, with a separate condition, event and metric for the failure', async () => {
     expect(conditionOf(failed(), 'Ready')).toMatchObject({ status: 'True', reason: 'BackupCurrent' });
     const message = expect.stringMatching(/2 old backups could not be deleted.*list.*delete/);
     expect(conditionOf(failed(), 'RetentionFailed')).toMatchObject({ status: 'True', message });
@@ -79,27 +79,27 @@ describe('a good backup whose retention failed', () => {
     expect(metrics).toMatch(/quorum_backup_kept\{.*\} 40/);
   });
 
-  it('leaves no trace once retention has caught up', () => {
+  it('clears the failure once retention succeeds', () => {
     const next = after(failed(), 'b2');
     expect(conditionOf(next, 'RetentionFailed')).toBeUndefined();
     expect(next.status).not.toHaveProperty('retentionFailure');
     expect(next.status).not.toHaveProperty('keptCount');
   });
 
-  it('is named to the Jobs, whose credentials may not list the bucket', () => {
+  it('is passed by name to later Jobs, whose credentials may not list the bucket', () => {
     expect(planOf(observed(failed()), 'b2', now.toISOString()).config.known).toEqual(['b1']);
     const { env } = lookJob(failed(), 'look', 'image', '').spec.template.spec.containers[0];
     expect(env).toContainEqual({ name: 'BACKUP_KNOWN', value: 'b1' });
   });
 });
 
-describe('times that an operator with a fast clock left in the status', () => {
+describe('future timestamps that a fast clock left in the status', () => {
   const time = '2027-01-01T03:00:00Z';
 
   it.each([
     ['a backup', { lastBackup: made('future', time) }],
     ['a failure', { lastFailure: { name: 'future', time, reason: 'BackupFailed', message: 'failed' } }],
-  ])('of %s hold back neither the next backup nor its result', (_, state) => {
+  ])('on %s delay neither the next backup nor its result', (_, state) => {
     expect(decide({ backup: backup(state), jobs: [] }, now).kind).toBe('start');
     const next = after(backup(state), 'b1');
     expect(next.status?.lastBackup?.name).toBe('b1');

@@ -1,4 +1,4 @@
-/** How failed retention is reported. It never makes a good backup count as failed. */
+/** Reports failed retention, which never makes a good backup count as failed. */
 import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { removeCondition, setCondition } from '../../runtime/conditions.ts';
@@ -7,7 +7,7 @@ import { reasons } from '../reasons/backup.ts';
 
 type Retention = Pick<QuorumBackupStatus, 'lastBackup' | 'retentionFailure'>;
 
-/** Condition RetentionFailed exists only while it is true. */
+/** Sets or removes the RetentionFailed condition, which exists only while it is true. */
 export function withRetention(
   conditions: readonly Condition[],
   { retentionFailure }: Retention,
@@ -24,7 +24,7 @@ export function withRetention(
   );
 }
 
-/** One warning per backup whose retention failed. */
+/** Returns a warning event, once per backup whose retention failed. */
 export function retentionEvent(before: Retention | undefined, after: Retention): EventNote | undefined {
   if (after.retentionFailure === undefined || before?.lastBackup?.name === after.lastBackup?.name) return undefined;
   return {
@@ -39,7 +39,10 @@ function messageOf(failure: string): string {
   return `The last backup is stored, but ${failure}. Allow the credentials to list and delete, or expire old backups with a lifecycle rule of the bucket. Retention is tried again after the next backup.`;
 }
 
-/** Names of the backups in the status, the last one first. Jobs check them by name if they may not list the bucket. */
+/**
+ * Returns the names of the backups in the status, latest first. Jobs check them by name if they may not list the
+ * bucket.
+ */
 export function knownBackups({ status }: QuorumBackup): string[] {
   const all = [status?.lastBackup, status?.lastVerified, ...(status?.kept ?? [])];
   return [...new Set(all.flatMap((one) => one?.name ?? []))];

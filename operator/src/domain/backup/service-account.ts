@@ -4,15 +4,15 @@ import { manifest } from '../workload/manifest.ts';
 import { backupLabels, frameOf } from './frame.ts';
 
 /**
- * Undefined unless the bucket is accessed with a web identity. Users' trust policies contain this name, so it must never change.
- * The admission policy denies names that end in -token to client pods. The dot, which no resource name has, rules out a clash with
- * the ServiceAccount of an HsmSigner.
+ * Returns the ServiceAccount's name, or undefined unless the bucket uses a web identity. Users' trust policies contain
+ * this name, so it must never change. The admission policy denies client pods any ServiceAccount ending in -token. The
+ * dot, which no resource name has, prevents a clash with an HsmSigner's ServiceAccount.
  */
 export function serviceAccountNameOf({ metadata, spec }: QuorumBackup): string | undefined {
   return spec.destination.s3?.webIdentity && `${metadata.name}.backup-token`;
 }
 
-/** The identity that STS sees. It has no RBAC permissions. */
+/** Builds the ServiceAccount that STS authenticates. It has no RBAC permissions. */
 export function backupServiceAccount(backup: QuorumBackup): KubeObject | undefined {
   const name = serviceAccountNameOf(backup);
   if (name === undefined) return undefined;

@@ -6,7 +6,7 @@ import { childLabels, selectorLabels } from '../workload/labels.ts';
 import type { Environment } from '../workload/resources.ts';
 import { serviceNames } from '../workload/service-names.ts';
 
-/** What a transaction manager's resource alone says about all of its children. */
+/** Identity, ownership and addresses shared by all child objects of a TesseraNode. */
 export interface TesseraFrame {
   /** The TesseraNode as read from the API server. */
   readonly owner: KubeObject;
@@ -16,11 +16,11 @@ export interface TesseraFrame {
   readonly organization: string;
   readonly environment: Environment;
   readonly clusterDomain: string;
-  /** Where it is reached from outside the cluster. */
+  /** Address for peers outside the cluster. */
   readonly external?: { readonly host: string; readonly port: number } | undefined;
 }
 
-/** Names a TesseraNode, which need not exist yet. */
+/** Identifies a TesseraNode, which need not exist yet. */
 export type TesseraIdentity = Pick<TesseraFrame, 'name' | 'namespace' | 'consortium' | 'organization'>;
 
 export function frameLabels(frame: TesseraIdentity): Record<string, string> {
@@ -32,12 +32,12 @@ export function frameSelector(frame: Pick<TesseraFrame, 'name'>): Record<string,
   return selectorLabels({ instance: frame.name, component: 'tessera' });
 }
 
-/** Host names of the transaction manager in the cluster. */
+/** Returns Tessera's in-cluster host names. */
 export function hostNames(frame: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain'>): [string, string] {
   return serviceNames(frame.name, frame.namespace, frame.clusterDomain);
 }
 
-/** Names and addresses that its certificate is for. */
+/** Returns the subject alternative names of Tessera's certificate. */
 export function certificateNames(frame: TesseraFrame): { readonly dnsNames: string[]; readonly ipAddresses: string[] } {
   const host = frame.external?.host;
   const isAddress = host !== undefined && isIP(host) !== 0;
@@ -47,7 +47,10 @@ export function certificateNames(frame: TesseraFrame): { readonly dnsNames: stri
   };
 }
 
-/** URL of the P2P port, as the member directory has it, with a slash at the end. There is one for all: a manager tells others of its keys under it. */
+/**
+ * Returns the P2P URL as listed in the member directory, with a trailing slash. All peers use the same URL, because
+ * Tessera announces its keys under it.
+ */
 export function peerUrl(frame: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain' | 'external'>): string {
   const { external } = frame;
   if (!external) return `https://${hostNames(frame)[1]}:${ports.tesseraPeer}/`;
@@ -60,8 +63,8 @@ export function isExposed({ spec }: TesseraNode): boolean {
 }
 
 /**
- * URL by which all others know a manager: they take its keys from the URL alone that it gives as its own. Undefined while one that is to be
- * reached from outside has none yet.
+ * Returns the URL under which peers know a Tessera. Peers accept its keys only from the URL that it announces as its
+ * own. Undefined while an exposed Tessera has no address yet.
  */
 export function knownUrl(tessera: TesseraNode, clusterDomain: string): string | undefined {
   const { name, namespace } = tessera.metadata;

@@ -9,7 +9,10 @@ import { secretData } from '../pki/secrets.ts';
 import { readKeys } from './gather-keys.ts';
 import { generateTesseraKey } from './keys.ts';
 
-/** Reads the keys at a moment, with these Secrets in the namespace, and tells of them in the status; @returns when each key was made. */
+/**
+ * Reads the keys at `time`, with these Secrets in the namespace, and updates the status.
+ * @returns each key's creation time
+ */
 async function reconcile(tessera: TesseraNode, time: string, secrets: Record<string, object>) {
   const now = new Date(time);
   const informers = { of: () => ({ get: () => undefined, list: () => [] }) };
@@ -25,7 +28,7 @@ const secret = (creationTimestamp: string, data: Record<string, string>) => ({
   data: secretData(data),
 });
 
-it('a key in a vault is as old as it is known here, and one that takes its place is new', async () => {
+it("a vault key's age counts from when it was first seen, and a replacement key starts anew", async () => {
   const key = (publicKey: string) => ({
     name: 'default',
     vault: {
@@ -48,7 +51,7 @@ it('a key in a vault is as old as it is known here, and one that takes its place
   expect(await reconcile(tessera, '2026-06-01T12:00:00.000Z', secrets)).toEqual(['2026-06-01T12:00:00.000Z']);
 });
 
-it('a key whose Secret was restored keeps its age, also when another one stood in its place meanwhile', async () => {
+it('a key keeps its age when its Secret is restored, even after holding another key', async () => {
   const pair = () => {
     const { privateKey, publicKey } = generateTesseraKey();
     return { privateKey: privateKey.toString('base64'), publicKey };

@@ -15,7 +15,9 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers'>;
 type KeyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 type SpecKey = TesseraNode['spec']['keys'][number];
 
-/** Secrets that the operator made are in the cache; what is not there is asked for before anybody calls it missing. */
+/**
+ * Reads a Secret from the cache, falling back to the API server so that an uncached Secret is not reported as missing.
+ */
 export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
   return (
     deps.informers.of<KubeObject>(SECRETS).get({ namespace, name }) ??
@@ -23,21 +25,21 @@ export async function readSecret(deps: GatherDeps, namespace: string, name: stri
   );
 }
 
-/** Every key of every entry of spec.keys. */
+/** Reads every generation of every entry in `spec.keys`, with its creation time. */
 export async function readKeys(deps: KeyDeps, tessera: TesseraNode): Promise<KeyReading[]> {
   const read = await readKeySecrets(deps, tessera);
   return read.map((key) => (key.kind === 'ok' ? { ...key, createdAt: knownSince(tessera, key, deps.now()) } : key));
 }
 
-/** The same as their Secrets alone have them: of one in a vault it is not known when it was made. */
+/** Like `readKeys`, but uses only the Secrets, so a vault key has no creation time. */
 export async function readKeySecrets(deps: GatherDeps, tessera: TesseraNode): Promise<KeyReading[]> {
   const read = await Promise.all(tessera.spec.keys.map((key) => readLineage(deps, tessera, key)));
   return read.flat();
 }
 
-/** The earliest time that is known of a key: a Secret that was restored is younger than its key, and a vault tells no age. */
+/** Returns the earliest known time of a key. A restored Secret is newer than its key, and a vault reports no age. */
 function knownSince({ status }: TesseraNode, key: KeyInUse, now: Date): string {
-  // What is listed in place of a vault's key is another key; a Secret that holds another one is a fault, and ages nothing.
+  // A changed vault entry is a new key. A Secret that holds a different key is a fault, and does not reset the age.
   const isSame = ({ name, publicKey }: { readonly name: string; readonly publicKey: string }) =>
     publicKey === key.publicKey || (key.source !== 'vault' && name === key.name);
   const told = (status?.keys ?? []).filter(isSame).map(({ createdAt }) => createdAt);
@@ -52,7 +54,7 @@ async function readLineage(deps: GatherDeps, tessera: TesseraNode, key: SpecKey)
   return Promise.all(generations.map((generation) => readGeneration(deps, tessera, key, { base, generation })));
 }
 
-/** Those that Secrets in the cache or the status tell of, and all before them, so that a gap shows. */
+/** Returns all generations up to the newest one in the cached Secrets or the status, so that a gap is detected. */
 function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, base: string): number[] {
   const { namespace, name: instance } = tessera.metadata;
   const made = deps.informers
@@ -114,7 +116,7 @@ function plainPublicKey(secret: KubeObject): Found {
   }
 }
 
-/** A sealed key is opened by the signer alone; here it is only seen to be one, and whose. */
+/** Validates a sealed key's format and owner, and returns its public key. Only the signer can unseal it. */
 function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, name: string): Found {
   const item = `${name}.json`;
   const text = secretText(secret, item);
@@ -140,7 +142,10 @@ function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, na
   return { publicKey: sealed.publicKey };
 }
 
-/** Of a vault the Secrets alone are looked at that its pod mounts: without one of them it would wait for ever. */
+/**
+ * Checks the Secrets that the pod mounts for a vault, without which it would never start. The vault itself is not
+ * contacted.
+ */
 async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
   const of = { name, lineage: name, generation: 1, source: 'vault' } as const;
   for (const { secretName, keys } of vaultSecrets(vault!)) {
@@ -153,7 +158,10 @@ async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }
   return { kind: 'ok', ...of, publicKey: vault!.publicKey };
 }
 
-/** The signers that sealed keys name. @param namespace of the organization */
+/**
+ * Reads the signers of the sealed keys.
+ * @param namespace the organization's namespace
+ */
 export function readSigners(
   deps: Pick<GatherDeps, 'informers'>,
   tessera: TesseraNode,
@@ -178,9 +186,9 @@ function readSigner(signer: HsmSigner | undefined, organization: string): Signer
 export type KeySource = 'secretRef' | 'hsmSealed' | 'vault';
 
 interface KeyOf {
-  /** Name of the key: that of spec.keys, and `-g2` and so on for what rotation made. */
+  /** The name from `spec.keys`, with a suffix such as `-g2` for a rotated generation. */
   readonly name: string;
-  /** Its name in spec.keys. */
+  /** Name of the entry in `spec.keys`. */
   readonly lineage: string;
   readonly generation: number;
   readonly source: KeySource;
@@ -188,12 +196,12 @@ interface KeyOf {
 
 export interface KeyInUse extends KeyOf {
   readonly kind: 'ok';
-  /** Absent for a vault. */
+  /** Absent for a vault key. */
   readonly secretName?: string | undefined;
   readonly publicKey: string;
-  /** RFC 3339; of a key in a vault, when it was seen here first. */
+  /** RFC 3339 creation time. For a vault key, the time at which the operator first saw it. */
   readonly createdAt?: string | undefined;
-  /** Value of the annotation that asked for it. */
+  /** Value of the rotation annotation that requested this key. */
   readonly rotatedFor?: string | undefined;
 }
 
@@ -202,10 +210,10 @@ export type KeyReading =
   | (KeyOf & { readonly kind: 'missing'; readonly secretName: string; readonly generate: boolean })
   | (KeyOf & { readonly kind: 'invalid'; readonly secretName: string; readonly problem: string });
 
-/** A signer as far as sealing needs it. */
+/** Whether a signer can seal keys. */
 export type SignerReading =
   | { readonly kind: 'missing' }
   | { readonly kind: 'foreign'; readonly organization: string }
-  /** `problem`: why its device has no such key, where it says so. */
+  /** `problem` is why the HSM has no sealing key, if the signer reports a reason. */
   | { readonly kind: 'noSealingKey'; readonly problem?: string | undefined }
   | { readonly kind: 'ok'; readonly sealingKey: string };

@@ -1,10 +1,13 @@
 /**
- * No crash cores, no heap dumps (keys are in the heap), nobody attaches; an exhausted heap ends the process. By JAVA_OPTS, which the
- * start script puts among the process' arguments, so that a neighbour reads them back; an environment is closed to it.
+ * Disables core dumps, heap dumps and attaching, because keys are in the heap. The JVM exits when it runs out of
+ * memory.
+ *
+ * The options go in JAVA_OPTS, which the start script turns into process arguments. The sidecar can read a process's
+ * arguments, but not its environment.
  */
 export const JVM_OPTIONS = [
   '-XX:-CreateCoredumpOnCrash',
-  // else the JVM sets bits of coredump_filter again, whatever it was started with
+  // Without these three options, the JVM sets bits in coredump_filter again.
   '-XX:+UnlockDiagnosticVMOptions',
   '-XX:-DumpPrivateMappingsInCore',
   '-XX:-DumpSharedMappingsInCore',
@@ -16,5 +19,8 @@ export const JVM_OPTIONS = [
   '-XX:ErrorFile=/dev/null',
 ];
 
-/** Options that a JVM takes from its environment, the last of them over its arguments; an image or a webhook may bring them, and no neighbour sees them. */
+/**
+ * Shell command that clears JVM options from the environment. An image or webhook may set them, the sidecar cannot see
+ * them, and _JAVA_OPTIONS overrides the arguments.
+ */
 export const NO_OTHER_OPTIONS = 'unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS';

@@ -1,9 +1,9 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 
-/** A key pair of a transaction manager (X25519, as NaCl's box uses it). `privateKey` is 32 secret bytes: `fill(0)` it after use. */
+/** A Tessera key pair (X25519, as used by NaCl's box). `privateKey` is 32 secret bytes: `fill(0)` it after use. */
 export interface TesseraKey {
   readonly privateKey: Buffer;
-  /** base64 */
+  /** Base64-encoded. */
   readonly publicKey: string;
 }
 
@@ -11,7 +11,6 @@ export interface TesseraKey {
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
 const RAW_LENGTH = 32;
 
-/** Makes a new key from the system's random source. */
 export function generateTesseraKey(): TesseraKey {
   const pair = generateKeyPairSync('x25519');
   const der = pair.privateKey.export({ format: 'der', type: 'pkcs8' });
@@ -22,8 +21,8 @@ export function generateTesseraKey(): TesseraKey {
 }
 
 /**
- * The public key of a private one.
- * @throws Error, without the key in its text, when it is not 32 bytes in base64.
+ * Derives the public key from a private key, both in base64.
+ * @throws Error, which does not quote the key, unless it is 32 bytes
  */
 export function publicKeyOf(privateKey: string): string {
   const raw = Buffer.from(privateKey.trim(), 'base64');

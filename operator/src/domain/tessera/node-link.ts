@@ -1,4 +1,4 @@
-/** Which Tessera a GoQuorum node uses. */
+/** Identifies the Tessera that a GoQuorum node uses. */
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
@@ -7,14 +7,14 @@ export interface TransactionManager {
   readonly namespace: string;
 }
 
-/** The TesseraNode that the node names. */
+/** Returns the TesseraNode that `spec.tesseraRef` names. */
 export function managerOf({ spec, metadata }: QuorumNode): TransactionManager | undefined {
   if (!spec.tesseraRef) return undefined;
   const { name, namespace = metadata.namespace! } = spec.tesseraRef;
   return { name, namespace };
 }
 
-/** The TesseraNode in geth's arguments, for a node's pod or pod template. */
+/** Returns the TesseraNode named in geth's arguments in a node's pod or pod template. */
 export function managerInPod(made: { readonly spec?: KubeObject['spec'] } | undefined): TransactionManager | undefined {
   const containers = (made?.spec?.containers ?? []) as readonly { name: string; args?: readonly string[] }[];
   const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
@@ -27,5 +27,5 @@ export function isSame(one: TransactionManager | undefined, other: TransactionMa
   return one?.name === other?.name && one?.namespace === other?.namespace;
 }
 
-/** Volume of the pod with the certificate for the transaction manager, which geth reads at its start. */
+/** Name of the node pod's volume with the client certificate for Tessera, which geth reads at startup. */
 export const MANAGER_TLS_VOLUME = 'ptm-tls';

@@ -4,7 +4,10 @@ import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
 
-/** How long others wait for a pod to become Ready or to go. Tessera starts within a minute, but its image may be large. */
+/**
+ * How long other Tesseras wait for a pod to become Ready or terminate. Tessera starts within a minute, but its image
+ * may be large.
+ */
 export const PATIENCE_MS = 5 * 60_000;
 
 export interface Container {
@@ -25,12 +28,12 @@ interface ContainerState {
   readonly terminated?: { readonly exitCode?: number; readonly message?: string };
 }
 
-/** Init containers included. */
+/** Returns all containers, including init containers. */
 export function containersOf(spec: KubeObject['spec']): readonly Container[] {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
 }
 
-/** Init containers included. */
+/** Returns all container statuses, including those of init containers. */
 export function containerStatuses({ status }: KubeObject): readonly ContainerStatus[] {
   return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
 }
@@ -44,34 +47,37 @@ export function isUnschedulable(pod: KubeObject): boolean {
   return podTrouble(pod)?.kind === 'unschedulable';
 }
 
-/** Unschedulable for longer than others wait. It may need the very Kubernetes node that is being drained. */
+/**
+ * Whether the pod has been unschedulable for longer than `POD_WAIT_MS`. It may need the Kubernetes node that is being
+ * drained.
+ */
 export function isStranded(pod: KubeObject, now: Date): boolean {
   const conditions = (pod.status?.conditions ?? []) as { type: string; lastTransitionTime?: string | null }[];
   const since = conditions.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime ?? now;
   return isUnschedulable(pod) && now.getTime() - new Date(since).getTime() > PATIENCE_MS;
 }
 
-/** Whether the pod has been Ready, not Ready or terminating for longer than others wait. */
+/** Whether the pod has been Ready, not Ready or terminating for longer than `POD_WAIT_MS`. */
 export function isUnchangedForLong(pod: KubeObject, now: Date): boolean {
   const { deletionTimestamp, creationTimestamp } = pod.metadata;
   const since = deletionTimestamp ?? readySince(pod) ?? creationTimestamp ?? now;
   return now.getTime() - new Date(since).getTime() > PATIENCE_MS;
 }
 
-/** Between two crashes a container looks as if it were starting. */
+/** Detects a crash loop by restart count, because between two crashes a container appears to be starting. */
 export function keepsFailing(pod: KubeObject): boolean {
   return containerStatuses(pod).some(
     ({ ready, restartCount = 0, lastState }) => !ready && restartCount > 1 && Boolean(lastState?.terminated?.exitCode),
   );
 }
 
-/** For a pod that is not Ready: it was scheduled, and crashes or hangs. */
+/** Whether a pod that is not Ready was scheduled and crashes or hangs. */
 export function hasFailed(pod: KubeObject, now: Date): boolean {
   const trouble = podTrouble(pod);
   return trouble ? trouble.kind === 'failing' : keepsFailing(pod) || isUnchangedForLong(pod, now);
 }
 
-/** The pods of a manager by their ordinal; whatever else carries its labels is none. */
+/** Returns a TesseraNode's pods, sorted by ordinal. Other pods that carry its labels are ignored. */
 export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespace }: Key): KubeObject[] {
   const ordinal = ({ metadata: pod }: KubeObject) => Number(pod.name.slice(name.length + 1));
   return deps.informers
@@ -87,8 +93,8 @@ export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespac
 }
 
 /**
- * Whether a pod of another manager is away for a moment, so that ours waits. One that ends again and again, fits no machine or hangs is not
- * waited for: the wrong password of one organization would hold back the certificates of all.
+ * Whether a Tessera pod is briefly down, so that other Tesseras must wait. A pod that crash-loops, is unschedulable or
+ * hangs does not count: otherwise one organization's wrong password would block certificate renewal for all.
  */
 export function isRestarting(pod: KubeObject, now: Date): boolean {
   const stops = pod.metadata.deletionTimestamp !== undefined;

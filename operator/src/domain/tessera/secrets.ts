@@ -9,14 +9,14 @@ import type { TesseraKey } from './keys.ts';
 
 export interface KeySecretOptions {
   readonly secretName: string;
-  /** Name of the key, and of its entry in spec.keys. */
+  /** Name of the key. `lineage` is the name of its entry in `spec.keys`. */
   readonly name: string;
   readonly lineage: string;
-  /** The request that it answers. */
+  /** Value of the rotation annotation that requested this key. */
   readonly request?: string | undefined;
 }
 
-/** Secrets of keys are immutable, and owned by nobody, because old payloads can be read with them alone. */
+/** Key Secrets are immutable and have no owner, because old payloads cannot be read without them. */
 function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): KubeObject {
   const { secretName: name, lineage, request } = options;
   return manifest(
@@ -32,15 +32,15 @@ function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: R
   );
 }
 
-/** Secret of a generated key in the clear, for Development. Created once. */
+/** Builds the Secret for an unencrypted generated key (Development only). It is created once. */
 export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: TesseraKey): KubeObject {
   const privateKey = key.privateKey.toString('base64');
   return keySecretOf(frame, options, { privateKey, publicKey: key.publicKey });
 }
 
 /**
- * Secret of a key as ciphertext: `<key name>.json`, see SealedKey. Created once.
- * @param sealingKey PEM of the public key of the organization's service token
+ * Builds the Secret for a sealed key, stored as `<key name>.json` (see `SealedKey`). It is created once.
+ * @param sealingKey public sealing key of the organization's service token, in PEM format
  */
 export function sealedKeySecret(
   frame: TesseraIdentity,
@@ -56,7 +56,10 @@ export function sealedKeySecret(
 
 export const databasePasswordName = (name: string) => `${name}-database`;
 
-/** Password of the embedded database. Created once; it belongs to the volume, and stays with it. */
+/**
+ * Builds the Secret with the embedded database's password. It is created once and, like the volume, outlives the
+ * TesseraNode.
+ */
 export function databasePasswordSecret(frame: TesseraFrame, password: string): KubeObject {
   return manifest(
     {
@@ -74,9 +77,11 @@ export function databasePasswordSecret(frame: TesseraFrame, password: string): K
 export const nodesAuthorityName = (name: string) => `${name}-nodes-ca`;
 
 /**
- * The authority that issues the client certificates of the organization's own GoQuorum nodes, and nothing else. Tessera's port for
- * nodes trusts it alone: the organization's authority vouches for databases, signers and other managers as well, and Tessera
- * compares no names. Its type is no kubernetes.io/tls, since it is no certificate that somebody shows.
+ * Builds the Secret of the CA that issues client certificates only to the organization's GoQuorum nodes.
+ *
+ * Tessera's Q2T port trusts only this CA, because Tessera does not check names and the organization's CA also signs for
+ * databases, signers and other Tesseras. The type is not kubernetes.io/tls, because no workload presents this
+ * certificate.
  */
 export function nodesAuthoritySecret(frame: TesseraFrame, authority: Authority): KubeObject {
   const { namespace, owner } = frame;

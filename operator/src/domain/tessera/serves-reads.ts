@@ -3,7 +3,10 @@ import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { reasons } from '../reasons/tessera-node.ts';
 
-/** Whether GoQuorum can start against the Tessera. With a full database it is not Ready, but still serves the payloads it has. */
+/**
+ * Whether GoQuorum can start against the Tessera. With a full database it is not Ready, but still serves existing
+ * payloads.
+ */
 export function servesReads({ status }: TesseraNode): boolean {
   const ready = getCondition(status?.conditions as Condition[] | undefined, 'Ready');
   return ready?.status === 'True' || ready?.reason === reasons.DatabaseNotWritable;

@@ -1,19 +1,19 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 
-/** Vaults as Tessera is told of them: a part of its configuration, credentials by environment variables. */
+/** Translates vault keys into Tessera's configuration and the environment variables for its credentials. */
 
-/** Where the credentials' Secrets are mounted, one folder a kind of vault. */
+/** Mount path of the credential Secrets, with one directory per vault type. */
 export const VAULT_FOLDER = '/vault';
 
 interface VaultKind {
   readonly type: 'HASHICORP' | 'AZURE' | 'AWS';
-  /** Secret with the credentials. */
+  /** Name of the credentials Secret. */
   readonly credentials: string;
-  /** Environment variable of each key of that Secret. */
+  /** Maps each key of the credentials Secret to an environment variable. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Further environment variables, nothing secret. */
+  /** Additional environment variables that are not secret. */
   readonly variables: Readonly<Record<string, string>>;
-  /** Further Secrets with Java key stores: file, and the variable of the password. */
+  /** Secrets with Java keystores, each with its file name and the environment variable for its password. */
   readonly stores: readonly {
     readonly secretName: string;
     readonly key: string;
@@ -25,7 +25,7 @@ interface VaultKind {
   readonly url: string;
 }
 
-/** What Tessera needs to reach the vault of a key. */
+/** Returns the settings that Tessera needs to reach a key's vault. */
 export function vaultKind(vault: VaultKey): VaultKind {
   const { hashicorp, azure, aws } = vault;
   if (hashicorp) return hashicorpKind(hashicorp);
@@ -76,12 +76,12 @@ function hashicorpKind(vault: NonNullable<VaultKey['hashicorp']>): VaultKind {
   };
 }
 
-/** Keys that the Secret with the credentials must have. */
+/** Returns the keys that the credentials Secret must have. */
 export function vaultCredentials(vault: VaultKey): string[] {
   return Object.keys(vaultKind(vault).environment);
 }
 
-/** All Secrets that are mounted for a vault, and the keys that each must have. */
+/** Returns the Secrets that are mounted for a vault, and the keys that each must have. */
 export function vaultSecrets(vault: VaultKey): { readonly secretName: string; readonly keys: readonly string[] }[] {
   const { credentials, stores } = vaultKind(vault);
   return [
@@ -90,7 +90,7 @@ export function vaultSecrets(vault: VaultKey): { readonly secretName: string; re
   ];
 }
 
-/** An entry of `keys.keyData`. */
+/** Builds the key's entry in `keys.keyData` of Tessera's configuration. */
 export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string, unknown> {
   if (hashicorp) {
     return {
@@ -112,7 +112,10 @@ export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string
   return { awsSecretsManagerPrivateKeyId: aws?.privateKeyId, awsSecretsManagerPublicKeyId: aws?.publicKeyId };
 }
 
-/** Each kind of vault once. Tessera takes one configuration a kind; that all keys agree on it is decided before. */
+/**
+ * Returns one entry per vault type, because Tessera accepts only one. `keySourcesAgree` has checked that all keys agree
+ * on it.
+ */
 export function vaultKinds(vaults: readonly VaultKey[]): VaultKind[] {
   const kinds = vaults.map(vaultKind);
   return kinds.filter(({ type }, index) => kinds.findIndex((other) => other.type === type) === index);
