@@ -1,9 +1,11 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -28,13 +30,11 @@ const day = 86_400_000;
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string) =>
-  client.get<KubeObject>(type, type === CONSORTIUMS ? { name } : { namespace, name });
-const valid = async (type: ResourceType, name: string) =>
-  ((await get(type, name))?.status?.conditions as Condition[] | undefined)?.find(
-    (one) => one.type === 'CertificatesValid',
-  );
-const becomes = (type: ResourceType, name: string, reason: string) =>
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+  client.get(type, type.namespaced ? { namespace, name } : { name });
+const valid = async (type: ResourceType<ResourceWithStatus>, name: string) =>
+  (await get(type, name))?.status?.conditions?.find((one) => one.type === 'CertificatesValid');
+const becomes = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
   eventually(async () => {
     const condition = await valid(type, name);
     return condition?.reason === reason ? condition : undefined;
@@ -102,7 +102,7 @@ describe('certificates on a real API server', () => {
   it('each resource reports the expiry of its certificates in status and metrics', async () => {
     await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
     const node = (await get(QUORUMNODES, 'alpha-validator'))!;
-    const [certificate] = node.status.certificates;
+    const certificate = node.status!.certificates![0]!;
     expect(certificate).toMatchObject({ name: 'alpha-validator-tls', renewAt: expect.any(String) });
     expect(await metric(namespace, 'alpha-validator-tls')).toBe(seconds(certificate.notAfter));
     for (const type of [TESSERANODES, HSMSIGNERS]) {
@@ -112,19 +112,18 @@ describe('certificates on a real API server', () => {
         status: 'True',
         message: expect.stringContaining(`Secret ${namespace}/own-tls`),
       });
-      const told = (await get(type, name))!.status.certificates.find(
-        ({ name: of }: { name: string }) => of === 'own-tls',
-      );
+      const owner = await get<TesseraNode | HsmSigner>(type, name);
+      const told = owner!.status!.certificates!.find((one) => one.name === 'own-tls')!;
       expect(told).not.toHaveProperty('renewAt');
       expect(await metric(namespace, 'own-tls')).toBe(seconds(told.notAfter));
     }
     await becomes(CONSORTIUMS, consortium, 'CertificatesValid');
-    const { organizations, certificates } = (await get(CONSORTIUMS, consortium))!.status;
-    const remote = organizations.find(({ name }: { name: string }) => name === 'echo');
-    expect(await metric('', `${consortium}/echo`)).toBe(seconds(remote.caNotAfter));
-    for (const { name, notAfter } of certificates) {
+    const { organizations, certificates } = (await get(CONSORTIUMS, consortium))!.status!;
+    const remote = organizations!.find(({ name }) => name === 'echo')!;
+    expect(await metric('', `${consortium}/echo`)).toBe(seconds(remote.caNotAfter!));
+    for (const { name, notAfter } of certificates!) {
       const [where, what] = name.split('/');
-      expect(await metric(where, what), name).toBe(seconds(notAfter));
+      expect(await metric(where!, what!), name).toBe(seconds(notAfter));
     }
   });
 
@@ -153,7 +152,7 @@ describe('certificates on a real API server', () => {
 
   it('reports a certificate that a damaged CA cannot renew, and recovers once the CA is repaired', async () => {
     const key = { namespace, name: 'organization-ca' };
-    const good = (await get(SECRETS, key.name))!.data['tls.key'];
+    const good = (await get(SECRETS, key.name))!.data!['tls.key']!;
     const before = secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt');
     await client.patch(SECRETS, key, { data: secretData({ 'tls.key': 'damaged' }) });
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'now' });

@@ -1,5 +1,4 @@
 import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import * as network from '../../test/consortium/testing.ts';
 import * as signers from '../../test/hsm-signer/fixtures.ts';
@@ -110,7 +109,7 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
       { name: 'a-tls', notAfter: text(90), renewAt: text(54) },
       { name: 'b-tls', notAfter: text(90), renewAt: text(54) },
     ]);
-    const owner = { kind, metadata: { name: 'x', namespace: 'demo-alpha' }, status: told } as unknown as KubeObject;
+    const owner = { kind, metadata: { name: 'x', namespace: 'demo-alpha' }, status: told } as never;
     expect(expiriesOfOwner(owner)).toContainEqual({ namespace: 'demo-alpha', name: 'b-tls', notAfter: text(90) });
   });
 

@@ -1,6 +1,6 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 
 /**
@@ -13,7 +13,7 @@ export async function reportAdoption(
   node: string,
   lines: readonly string[],
 ): Promise<void> {
-  const list = async (type: typeof JOBS) => (await client.list<KubeObject>(type, { namespace })).items;
+  const list = async <T extends KubeObject>(type: ResourceType<T>) => (await client.list(type, { namespace })).items;
   const job = await eventually(async () => {
     const pods = (await list(PODS)).map(({ metadata }) => metadata.name);
     return (await list(JOBS)).find(
@@ -32,7 +32,7 @@ export async function reportAdoption(
   await client.create(PODS, {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: pod, namespace, labels: template.metadata.labels, ownerReferences: [owner] },
+    metadata: { name: pod, namespace, labels: template.metadata!.labels!, ownerReferences: [owner] },
     spec: template.spec,
   });
   const state = { terminated: { exitCode: 0, message: `${lines.join('\n')}\n` } };

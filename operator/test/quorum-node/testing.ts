@@ -4,7 +4,8 @@ import { type QuorumNode, quorumNodeSpec } from '@quorum-operator/common/api/quo
 import { type TesseraNode, tesseraNodeSpec } from '@quorum-operator/common/api/tessera-node.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { enodeUrl, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus, Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import type { NodeObservation } from '../../src/controllers/quorum-node/observation.ts';
 import type { MemberDirectory } from '../../src/domain/directory/directory.ts';
 
@@ -158,7 +159,7 @@ export function observe(change: Partial<NodeObservation> = {}): NodeObservation 
   };
 }
 
-function service(clusterIP: string): KubeObject {
+function service(clusterIP: string): Service {
   return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alpha-validator-p2p' }, spec: { clusterIP } };
 }
 
@@ -166,30 +167,30 @@ function service(clusterIP: string): KubeObject {
 export function externalService(
   type: 'LoadBalancer' | 'NodePort',
   given: { nodePort?: number; ingress?: { ip?: string; hostname?: string }[] } = {},
-): KubeObject {
-  return {
+): Service {
+  return partial<Service>({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'alpha-validator-p2p-external' },
     spec: { type, ports: [{ port: 30303, nodePort: given.nodePort }] },
     status: { loadBalancer: { ingress: given.ingress } },
-  };
+  });
 }
 
 /** Builds the node's StatefulSet with the given update revision in its status. */
-export function statefulSet(updateRevision: string): KubeObject {
-  return {
+export function statefulSet(updateRevision: string): StatefulSet {
+  return partial<StatefulSet>({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: { name: 'alpha-validator', generation: 3 },
     status: { observedGeneration: 3, updateRevision },
-  };
+  });
 }
 
 export function pod(
-  change: { revision?: string; ready?: boolean; deleting?: boolean; geth?: object } = {},
-): KubeObject {
-  return {
+  change: { revision?: string; ready?: boolean; deleting?: boolean; geth?: Partial<ContainerStatus> } = {},
+): Pod {
+  return partial<Pod>({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
@@ -212,7 +213,7 @@ export function pod(
         },
       ],
     },
-  };
+  });
 }
 
 /** Builds the gateway status of a healthy validator. */

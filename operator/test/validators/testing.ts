@@ -63,7 +63,7 @@ export class VotingCluster {
   /** Runs the validators controller once, then rewrites the directory as the Consortium controller would. */
   async look(): Promise<void> {
     const log = { debug: () => undefined } as never;
-    await this.votes.look(this.#consortium() as Consortium & KubeObject, log);
+    await this.votes.look(this.#consortium() as Consortium, log);
     this.#write();
   }
 

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Namespace, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test, vi } from 'vitest';
 import { consortium, now } from '../../../test/consortium/testing.ts';
 import { breakGlass, breakGlassDue, breakGlassOpen, emergencies, namespacesOf } from './break-glass.ts';
@@ -7,7 +8,7 @@ import { watchEmergencies } from './emergencies.ts';
 
 const soon = '2026-03-01T13:00:00Z';
 
-function namespace(until?: string, more: Record<string, string> = {}): KubeObject {
+function namespace(until?: string, more: Record<string, string> = {}): Namespace {
   const said: Record<string, string> =
     until === undefined
       ? {}
@@ -56,7 +57,7 @@ test('ignores namespaces that do not belong to the Consortium', () => {
 });
 
 /** Fake controller dependencies that record patches and events. */
-function world(namespaces: KubeObject[], pods: KubeObject[] = []) {
+function world(namespaces: Namespace[], pods: Pod[] = []) {
   const patches: object[] = [];
   const events: string[] = [];
   const deps = {
@@ -80,12 +81,12 @@ test('removes the annotations and emits an event when break-glass access expires
 });
 
 test('reports new break-glass access and a debug container only once', async () => {
-  const pod = {
+  const pod = partial<Pod>({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'alpha-member-0', namespace: 'demo-alpha' },
     spec: { ephemeralContainers: [{ name: 'debug' }] },
-  };
+  });
   const first = world([namespace(soon)], [pod]);
   await watchEmergencies(first.deps, consortium() as never);
   expect(first.events.map((event) => event.split(':')[0])).toEqual(['BreakGlassOpened', 'BreakGlassUsed']);

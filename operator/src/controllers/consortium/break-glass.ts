@@ -1,6 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Namespace, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { DomainCondition } from '../../domain/reasons/consortium.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
 
@@ -34,7 +34,7 @@ export interface EndedEmergency extends Emergency {
 }
 
 /** Reads the break-glass annotations of a namespace, even if some are missing. */
-function declared({ metadata }: KubeObject): Emergency | undefined {
+function declared({ metadata }: Namespace): Emergency | undefined {
   const { annotations = {}, name } = metadata;
   if (!Object.values(breakGlass).some((key) => key in annotations)) return undefined;
   const said = (key: string) => (annotations[key] ?? '').slice(0, 200);
@@ -48,7 +48,7 @@ function declared({ metadata }: KubeObject): Emergency | undefined {
 
 /** Splits emergencies into open and ended. Admission policies have no clock, so the operator enforces the expiry. */
 export function emergencies(
-  namespaces: readonly KubeObject[],
+  namespaces: readonly Namespace[],
   now: Date,
 ): { open: Emergency[]; ended: EndedEmergency[] } {
   const open: Emergency[] = [];
@@ -86,14 +86,12 @@ export function breakGlassDue(open: readonly Emergency[]): Date | undefined {
  * Lists debug containers, the only break-glass use that the operator can observe. Exec and similar requests appear only
  * in the audit log.
  */
-export function debugContainers(pods: readonly KubeObject[]): string[] {
+export function debugContainers(pods: readonly Pod[]): string[] {
   return pods.flatMap(({ metadata, spec }) =>
-    ((spec?.ephemeralContainers ?? []) as { name: string }[]).map(
-      ({ name }) => `${metadata.namespace}/${metadata.name}, container ${name}`,
-    ),
+    (spec?.ephemeralContainers ?? []).map(({ name }) => `${metadata.namespace}/${metadata.name}, container ${name}`),
   );
 }
 
-export function namespacesOf(consortium: Consortium, all: readonly KubeObject[]): KubeObject[] {
+export function namespacesOf(consortium: Consortium, all: readonly Namespace[]): Namespace[] {
   return all.filter(({ metadata }) => metadata.labels?.[`${GROUP}/consortium`] === consortium.metadata.name);
 }

@@ -48,7 +48,8 @@ const told = (observation: Observation) =>
 const configMaps = (observation: Observation) =>
   children(observation, memberDirectory(observation))
     .map(({ manifest }) => manifest)
-    .filter(({ kind, metadata }) => kind === 'ConfigMap' && /^(organization|members)-ca$/.test(metadata.name));
+    .filter((manifest) => manifest.kind === 'ConfigMap')
+    .filter(({ metadata }) => /^(organization|members)-ca$/.test(metadata.name));
 
 describe('a cert-manager issuer', () => {
   it("supplies the organization's CA, so the operator creates none and reports none lost", () => {
@@ -142,8 +143,8 @@ describe('a CA rotation', () => {
     const bundles = configMaps(spread()).filter(({ metadata }) => metadata.name === 'members-ca');
     expect(bundles).toHaveLength(organizations.length);
     for (const { data } of bundles) {
-      expect(data['ca.crt']).toContain(pemOf('alpha'));
-      expect(data['ca.crt']).toContain(pemOf('next'));
+      expect(data?.['ca.crt']).toContain(pemOf('alpha'));
+      expect(data?.['ca.crt']).toContain(pemOf('next'));
     }
   });
 });

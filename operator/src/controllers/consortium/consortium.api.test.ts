@@ -20,6 +20,7 @@ import {
 import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
 import { allNodes, parseDirectory } from '../../domain/directory/directory.ts';
@@ -42,7 +43,7 @@ async function startOperator(): Promise<TestOperator> {
   return operator;
 }
 
-function consortium(name: string, change: object = {}): KubeObject {
+function consortium(name: string, change: object = {}): UntypedObject {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',
@@ -62,14 +63,12 @@ async function create(object: KubeObject): Promise<KubeObject> {
   return client.create(CONSORTIUMS, object);
 }
 
-async function get(name: string): Promise<Consortium & KubeObject> {
-  return (await client.get<Consortium & KubeObject>(CONSORTIUMS, { name }))!;
+async function get(name: string): Promise<Consortium> {
+  return (await client.get(CONSORTIUMS, { name }))!;
 }
 
 async function condition(name: string, type: string): Promise<Condition | undefined> {
-  return ((await get(name)).status?.conditions as Condition[] | undefined)?.find(
-    (candidate) => candidate.type === type,
-  );
+  return (await get(name)).status?.conditions?.find((candidate) => candidate.type === type);
 }
 
 async function reason(name: string, type: string): Promise<string | undefined> {
@@ -84,12 +83,12 @@ async function prepared(name: string): Promise<void> {
   });
 }
 
-function child(
-  type: ResourceType,
+function child<T extends KubeObject>(
+  type: ResourceType<T>,
   name: string,
   organization: string,
   object: string,
-): Promise<KubeObject | undefined> {
+): Promise<T | undefined> {
   return client.get(type, { namespace: `${name}-${organization}`, name: object });
 }
 
@@ -120,7 +119,7 @@ async function quiet(name: string): Promise<string[]> {
 async function nodesReady(name: string): Promise<void> {
   for (const organization of organizations) {
     const [namespace, node] = [`${name}-${organization}`, `${organization}-validator`];
-    await client.create(QUORUMNODES, {
+    await client.create<UntypedObject>(QUORUMNODES, {
       apiVersion: `${GROUP}/v1alpha1`,
       kind: 'QuorumNode',
       metadata: { namespace, name: node },
@@ -188,9 +187,9 @@ describe('a Consortium', () => {
         await child(CONFIGMAPS, name, organization, `${name}-members`),
       ];
       expect(genesis!.immutable).toBe(true);
-      digests.add(sha256Hex(genesis!.data['genesis.json'])).add(sha256Hex(members!.data['members.json']));
+      digests.add(sha256Hex(genesis!.data!['genesis.json']!)).add(sha256Hex(members!.data!['members.json']!));
       expect(
-        (await child(CONFIGMAPS, name, organization, 'members-ca'))!.data['ca.crt'].match(/BEGIN CERTIFICATE/g),
+        (await child(CONFIGMAPS, name, organization, 'members-ca'))!.data!['ca.crt']!.match(/BEGIN CERTIFICATE/g),
       ).toHaveLength(4);
     }
     expect(digests.size, 'one genesis and one directory for all').toBe(2);
@@ -201,7 +200,9 @@ describe('a Consortium', () => {
   });
 
   it('lists every validator in the directory by the address of its Service', async () => {
-    const directory = parseDirectory((await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data['members.json']);
+    const directory = parseDirectory(
+      (await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data!['members.json']!,
+    );
     const nodes = allNodes(directory);
     expect(nodes.map((node) => node.name).sort()).toEqual(
       organizations.map((organization) => `${organization}-validator`),
@@ -215,7 +216,7 @@ describe('a Consortium', () => {
       });
       expect(node.address).toBe(secretText(secret, 'address'));
     }
-    const genesis = JSON.parse((await child(CONFIGMAPS, name, 'alpha', `${name}-genesis`))!.data['genesis.json']);
+    const genesis = JSON.parse((await child(CONFIGMAPS, name, 'alpha', `${name}-genesis`))!.data!['genesis.json']!);
     for (const node of nodes) expect(genesis.extraData).toContain(node.address.slice(2));
   });
 
@@ -471,12 +472,12 @@ describe('an imported genesis', () => {
     }
     await prepared(name);
     const stored = await child(CONFIGMAPS, name, 'alpha', `${name}-genesis`);
-    expect(stored!.data['genesis.json']).toBe(genesis);
+    expect(stored!.data!['genesis.json']).toBe(genesis);
     const ready = (await condition(name, 'GenesisReady'))!;
     expect(ready).toMatchObject({ status: 'True', reason: 'GenesisRisky' });
     expect(ready.message).toContain('config.berlinBlock');
-    const live = await client.get<KubeObject>(CONSORTIUMS, { name });
-    expect(live!.status.genesis.verdicts).toContainEqual(
+    const live = await client.get(CONSORTIUMS, { name });
+    expect(live!.status?.genesis?.verdicts).toContainEqual(
       expect.objectContaining({ setting: 'config.berlinBlock', verdict: 'Risky' }),
     );
   });

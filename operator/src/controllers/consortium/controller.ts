@@ -1,5 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import {
   CONFIGMAPS,
@@ -11,7 +13,8 @@ import {
   SECRETS,
   SERVICES,
 } from '@quorum-operator/common/kube/resources.ts';
-import { apiVersionOf, type Condition, type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { apiVersionOf, type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { ATTESTATIONS, attestationsCurrent, attestationsDue } from '../../domain/directory/attestations.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
@@ -96,24 +99,35 @@ const REST_MS = 250;
  */
 export function consortiumController(deps: ControllerDeps, votes = new VotesElsewhere(deps)): Controller {
   const { informers } = deps;
-  const consortiums = informers.of<Consortium & KubeObject>(CONSORTIUMS);
-  const members = (object: KubeObject): Key[] =>
+  const consortiums = informers.of(CONSORTIUMS);
+  const members = (object: QuorumNode | TesseraNode): Key[] =>
     object.spec?.consortiumRef?.name ? [{ name: object.spec.consortiumRef.name }] : [];
   // Any Consortium change requeues the Consortiums that lost a namespace conflict.
   const rivals = (): Key[] =>
     consortiums.list().flatMap((consortium) => {
-      const condition = getCondition(consortium.status?.conditions as Condition[] | undefined, 'NamespacesReady');
+      const condition = getCondition(consortium.status?.conditions, 'NamespacesReady');
       return condition?.reason === reasons.NamespaceConflict ? [keyOf(consortium)] : [];
     });
   certificateMetrics(deps.client.metrics.registry, {
     secrets: () => informers.of(SECRETS).list(),
     others: () => [
       ...consortiums.list().flatMap(expiries),
-      ...[QUORUMNODES, TESSERANODES, HSMSIGNERS].flatMap((type) => informers.of(type).list().flatMap(expiriesOfOwner)),
+      ...informers.of(QUORUMNODES).list().flatMap(expiriesOfOwner),
+      ...informers.of(TESSERANODES).list().flatMap(expiriesOfOwner),
+      ...informers.of(HSMSIGNERS).list().flatMap(expiriesOfOwner),
     ],
   });
   transitionMetrics(deps.client.metrics.registry, () => consortiums.list());
-  const owned = [NAMESPACES, ROLEBINDINGS, SECRETS, CONFIGMAPS, SERVICES, NETWORKPOLICIES, RESOURCEQUOTAS, LIMITRANGES];
+  const owned: ResourceType[] = [
+    NAMESPACES,
+    ROLEBINDINGS,
+    SECRETS,
+    CONFIGMAPS,
+    SERVICES,
+    NETWORKPOLICIES,
+    RESOURCEQUOTAS,
+    LIMITRANGES,
+  ];
   const watches: Watch[] = [
     { informer: consortiums, keys: rivals },
     { informer: informers.of(QUORUMNODES), keys: members },
@@ -155,7 +169,7 @@ function ownedKeys(object: KubeObject): Key[] {
  */
 export async function reconcileConsortium(
   deps: ControllerDeps,
-  consortium: Consortium & KubeObject,
+  consortium: Consortium,
   votes?: VotesElsewhere,
 ): Promise<Outcome> {
   const rejections = new Rejections(deps, CONSORTIUMS, consortium);
@@ -164,7 +178,7 @@ export async function reconcileConsortium(
 
 async function reconcile(
   deps: ConsortiumDeps,
-  consortium: Consortium & KubeObject,
+  consortium: Consortium,
   votes: VotesElsewhere | undefined,
 ): Promise<Outcome> {
   // Deleting a Consortium removes nothing. Keys, data and the policies that protect them outlive it.
@@ -199,17 +213,12 @@ function untilEnd({ now }: ControllerDeps, open: readonly Emergency[]): Outcome 
 /**
  * Placeholder for a deleted Consortium, used as the subject of events. Its namespaces and their policies still exist.
  */
-function goneConsortium({ name }: Key): Consortium & KubeObject {
-  return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium &
-    KubeObject;
+function goneConsortium({ name }: Key): Consortium {
+  return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium;
 }
 
 /** After a rejection the remaining writes are skipped, and the status is still built from what can be observed. */
-async function bringAbout(
-  deps: ConsortiumDeps,
-  consortium: Consortium & KubeObject,
-  votes: Standing | undefined,
-): Promise<Outcome> {
+async function bringAbout(deps: ConsortiumDeps, consortium: Consortium, votes: Standing | undefined): Promise<Outcome> {
   const operatorAuthority = await ensureOperatorAuthority(deps);
   const claims = await lay(deps, consortium, await gatherClaims(deps, consortium));
   await write(deps, () => applyProbes(deps, consortium, claims));
@@ -236,11 +245,7 @@ async function write<T>({ rejections }: ConsortiumDeps, step: () => Promise<T>):
  * Applies namespaces and RoleBindings, in parallel per organization. Nothing in a namespace is readable before this.
  * @returns the claims, marked as blocked where a rejected write left the namespace unreadable
  */
-async function lay(
-  deps: ConsortiumDeps,
-  consortium: Consortium & KubeObject,
-  claims: readonly Claim[],
-): Promise<Claim[]> {
+async function lay(deps: ConsortiumDeps, consortium: Consortium, claims: readonly Claim[]): Promise<Claim[]> {
   const unusable = new Set<string>();
   const unblocked = claims.filter(({ state }) => state !== 'blocked');
   await Promise.all(
@@ -256,7 +261,7 @@ async function lay(
   });
 }
 
-async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject, claim: Claim): Promise<void> {
+async function layOne(deps: ControllerDeps, consortium: Consortium, claim: Claim): Promise<void> {
   const before = deps.informers.of(NAMESPACES).get({ name: claim.namespace });
   const [changed] = await applyAll(deps, foundation(consortium, claim, { ...deps.config }));
   // Emit an event only for the first claim, not when an edited label is restored.
@@ -274,7 +279,7 @@ async function layOne(deps: ControllerDeps, consortium: Consortium & KubeObject,
 
 async function settle(
   deps: ConsortiumDeps,
-  consortium: Consortium & KubeObject,
+  consortium: Consortium,
   claims: readonly Claim[],
   operatorAuthority: OperatorAuthority,
 ): Promise<{ observation: Observation; decision: Decision }> {
@@ -306,7 +311,7 @@ async function report(
 ): Promise<Outcome> {
   const { consortium } = observation;
   const verdict = verdictOf(observation, decision);
-  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, 'Stalled');
+  const before = getCondition(consortium.status?.conditions, 'Stalled');
   const emergency = emergencyCondition(deps, emergencies);
   await deps.rejections.report(
     statusOf(observation, decision, emergency),
@@ -345,7 +350,7 @@ async function report(
 function warnOfSourceChange(deps: ControllerDeps, observation: Observation, decision: Decision): void {
   const { consortium } = observation;
   const message = genesisSourceMatches(observation, decision)?.message;
-  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, GENESIS_SOURCE);
+  const before = getCondition(consortium.status?.conditions, GENESIS_SOURCE);
   if (message !== undefined && message !== before?.message)
     deps.events.event(consortium, { type: 'Warning', reason: reasons.GenesisSourceChanged, message });
 }
@@ -357,7 +362,7 @@ function warnOfSourceChange(deps: ControllerDeps, observation: Observation, deci
 function tellOfTransitions(deps: ControllerDeps, observation: Observation, { forks }: Decision): void {
   const { consortium } = observation;
   const condition = forks && transitionReady(observation, forks);
-  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, TRANSITION_READY);
+  const before = getCondition(consortium.status?.conditions, TRANSITION_READY);
   if (!condition || (before?.reason === condition.reason && before.message === condition.message)) return;
   const { reason, message } = condition as { reason: Reason; message: string };
   // The Stalled event already covers a refused transition.
@@ -372,7 +377,7 @@ function tellOfTransitions(deps: ControllerDeps, observation: Observation, { for
 function tellOfVotes(deps: ControllerDeps, observation: Observation): void {
   const { consortium } = observation;
   const condition = validatorsAgreed(observation);
-  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, VALIDATORS_AGREED);
+  const before = getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
   if (!condition || before?.reason === condition.reason) return;
   const { reason, message } = condition as { reason: Reason; message: string };
   const type = NEEDS_SOMEBODY.has(reason) ? 'Warning' : 'Normal';
@@ -382,7 +387,7 @@ function tellOfVotes(deps: ControllerDeps, observation: Observation): void {
 /** Emits a warning when an attestation is about to expire or has expired. The stored condition prevents repeats. */
 function warnOfAttestations(deps: ControllerDeps, consortium: Consortium, now: Date): void {
   const condition = attestationsCurrent(consortium, now);
-  const before = getCondition(consortium.status?.conditions as Condition[] | undefined, ATTESTATIONS);
+  const before = getCondition(consortium.status?.conditions, ATTESTATIONS);
   if (condition === undefined || condition.reason === reasons.AttestationsCurrent) return;
   if (before?.reason === condition.reason && before.message === condition.message) return;
   deps.events.event(consortium, { type: 'Warning', reason: condition.reason as Reason, message: condition.message });

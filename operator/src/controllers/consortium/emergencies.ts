@@ -1,6 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { NAMESPACES, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/consortium.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -22,7 +21,7 @@ const DEBUGGED = ' Debug containers: ';
  * Ends expired emergencies, and emits events for new emergencies and debug containers.
  * @returns the open emergencies
  */
-export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
+export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
   const open = await endEmergencies(deps, consortium);
   tell(deps, consortium, open);
   return open;
@@ -32,7 +31,7 @@ export async function watchEmergencies(deps: EmergencyDeps, consortium: Consorti
  * Removes the annotations of expired and refused emergencies.
  * @returns the open emergencies
  */
-export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Promise<Emergency[]> {
+export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
   const namespaces = namespacesOf(consortium, deps.informers.of(NAMESPACES).list());
   const { open, ended } = emergencies(namespaces, deps.now());
   for (const { namespace, event } of ended) {
@@ -44,7 +43,7 @@ export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium
 }
 
 /** Lists the open emergencies without writing anything. */
-export function openEmergencies(deps: EmergencyDeps, consortium: Consortium & KubeObject): Emergency[] {
+export function openEmergencies(deps: EmergencyDeps, consortium: Consortium): Emergency[] {
   return emergencies(namespacesOf(consortium, deps.informers.of(NAMESPACES).list()), deps.now()).open;
 }
 
@@ -57,7 +56,7 @@ function tell(
   consortium: Consortium,
   open: readonly Emergency[],
 ): void {
-  const told = getCondition(consortium.status?.conditions as Condition[] | undefined, BREAK_GLASS)?.message ?? '';
+  const told = getCondition(consortium.status?.conditions, BREAK_GLASS)?.message ?? '';
   for (const emergency of open) {
     const message = breakGlassOpen([emergency])!.message;
     if (!told.includes(message))

@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import type { CertificateStatus } from '../../domain/pki/status.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 
 /**
  * Expiry of one certificate. A remote organization's CA has an empty namespace and the name
@@ -31,7 +32,7 @@ export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
  * Lists the expiries in the status of a QuorumNode, TesseraNode or HsmSigner. They include user-provided Secrets, which
  * are not cached.
  */
-export function expiriesOfOwner({ metadata, status }: KubeObject): Expiry[] {
-  const certificates = (status?.certificates ?? []) as CertificateStatus[];
+export function expiriesOfOwner({ metadata, status }: QuorumNode | TesseraNode | HsmSigner): Expiry[] {
+  const certificates = status?.certificates ?? [];
   return certificates.map(({ name, notAfter }) => ({ namespace: metadata.namespace ?? '', name, notAfter }));
 }

@@ -1,7 +1,9 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { consortium } from '../../../test/consortium/testing.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
@@ -24,7 +26,7 @@ const [current, next] = await Promise.all(
   ['one', 'two'].map((commonName) => createAuthority({ commonName, now, days: 10 })),
 );
 const encode = (text: string) => Buffer.from(text).toString('base64');
-const secret: KubeObject = {
+const secret: Secret = {
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { name: objectNames.organizationCa, namespace: 'demo-alpha', resourceVersion: '1' },
@@ -54,7 +56,7 @@ function untrusting(says: {
   backup?: 'Running' | 'Succeeded';
 }): readonly string[] {
   const of = (namespace: string, own: string, theirs: string) => (namespace === 'demo-alpha' ? own : theirs);
-  const objects = (type: ResourceType, namespace: string): KubeObject[] => {
+  const objects = (type: ResourceType, namespace: string): UntypedObject[] => {
     const metadata = { namespace, name: 'box-0' };
     const ofBackup = { [labels.component]: 'backup', [labels.instance]: 'box' };
     switch (typeName(type)) {
@@ -86,7 +88,7 @@ function untrusting(says: {
   const informers = {
     of: (type: ResourceType) => ({
       list: (namespace: string) => objects(type, namespace),
-      get: ({ namespace = '', name }: { namespace?: string; name: string }): KubeObject | undefined =>
+      get: ({ namespace = '', name }: { namespace?: string; name: string }): ConfigMap | undefined =>
         typeName(type) === typeName(CONFIGMAPS)
           ? {
               apiVersion: 'v1',

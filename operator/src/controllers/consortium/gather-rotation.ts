@@ -1,6 +1,6 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
@@ -22,7 +22,7 @@ type GatherDeps = Pick<ControllerDeps, 'informers'>;
  */
 export function gatherRotation(
   deps: GatherDeps,
-  secret: KubeObject,
+  secret: Secret,
   namespaces: readonly string[],
   all: readonly Claim[],
 ): ObservedRotation | undefined {
@@ -42,12 +42,12 @@ function untrusting(
   all: readonly Claim[],
 ): string[] {
   const [next] = certificatesOf(state.next!);
-  const lacks = (pem: unknown) => !certificatesOf(String(pem ?? '')).includes(next!);
+  const lacks = (pem: string | undefined) => !certificatesOf(pem ?? '').includes(next!);
   const configMap = (where: string, name: string) => {
     const found = deps.informers.of(CONFIGMAPS).get({ namespace: where, name });
     return lacks(found?.data?.['ca.crt']) ? [`ConfigMap ${where}/${name}`] : [];
   };
-  const lacksNext = ({ metadata }: KubeObject): boolean => {
+  const lacksNext = ({ metadata }: Pod): boolean => {
     const trusted = metadata.annotations?.[TRUSTS_ANNOTATION]?.split('-');
     if (trusted?.includes(shortFingerprint(next!))) return false;
     // Another organization's Tessera needs this CA only if it has peers here, and then it trusts the current CA.
@@ -72,9 +72,9 @@ function untrusting(
  * Whether a pod loads this CA only at startup. Tessera does so for its peers' CAs, and geth for the CA of its own
  * Tessera.
  */
-function readsAtStart(pod: KubeObject, own: boolean): boolean {
+function readsAtStart(pod: Pod, own: boolean): boolean {
   const component = pod.metadata.labels?.[labels.component];
   if (component === 'tessera') return true;
-  const volumes = (pod.spec?.volumes ?? []) as { name: string }[];
+  const volumes = pod.spec?.volumes ?? [];
   return own && component === 'node' && volumes.some(({ name }) => name === MANAGER_TLS_VOLUME);
 }

@@ -6,6 +6,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { configMapFile, decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Namespace, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   NAMESPACES,
@@ -35,20 +36,20 @@ export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' 
  */
 export async function read<T extends KubeObject>(
   deps: Pick<GatherDeps, 'client' | 'informers'>,
-  type: ResourceType,
+  type: ResourceType<T>,
   key: Key,
 ): Promise<T | undefined> {
-  return deps.informers.of<T>(type).get(key) ?? (await deps.client.get<T>(type, key));
+  return deps.informers.of(type).get(key) ?? (await deps.client.get(type, key));
 }
 
 /** Determines which namespaces the Consortium may use. */
 export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
-  const namespaces = new Map<string, KubeObject>();
+  const namespaces = new Map<string, Namespace>();
   for (const { namespace: name } of namespacesOf(consortium)) {
     const found = await read(deps, NAMESPACES, { name });
     if (found) namespaces.set(name, found);
   }
-  return decideClaims(consortium, deps.informers.of<Consortium>(CONSORTIUMS).list(), namespaces);
+  return decideClaims(consortium, deps.informers.of(CONSORTIUMS).list(), namespaces);
 }
 
 /** Reads all inputs of a reconcile. The unblocked namespaces of `claims` must already be cached. */
@@ -111,7 +112,7 @@ async function gatherOrganization(
     genesisSeats: parseSeats(genesis?.data?.[SEATS_KEY]),
     keyAddresses: keyAddresses(deps, namespace),
     tesseraNodes: namespaces
-      .flatMap((one) => deps.informers.of<TesseraNode & KubeObject>(TESSERANODES).list(one))
+      .flatMap((one) => deps.informers.of(TESSERANODES).list(one))
       .filter((tessera) => belongs(tessera, consortium, claim)),
   };
 }
@@ -122,7 +123,7 @@ async function gatherOrganization(
  */
 function storedForks(deps: GatherDeps, namespace: string, consortium: string): string[] {
   return deps.informers
-    .of<KubeObject>(CONFIGMAPS)
+    .of(CONFIGMAPS)
     .list(namespace)
     .filter(({ metadata }) => metadata.name.startsWith(`${objectNames.genesis(consortium)}-`))
     .flatMap((configMap) => forkKeys(storedGenesis(configMap) ?? ''));
@@ -166,7 +167,7 @@ function keyAddresses(deps: GatherDeps, namespace: string): string[] {
 
 async function gatherNodes(deps: GatherDeps, consortium: Consortium, claim: Claim): Promise<ObservedNode[]> {
   const quorumNodes = deps.informers
-    .of<QuorumNode & KubeObject>(QUORUMNODES)
+    .of(QUORUMNODES)
     .list(claim.namespace)
     .filter((node) => belongs(node, consortium, claim));
   const declared = consortium.spec.validators.flatMap(({ organization, node }) =>
@@ -192,15 +193,15 @@ async function gatherNode(
   const { namespace } = claim;
   // The QuorumNode controller creates a new member's key, and the watch reports it. Skip the API request for those.
   const existed = rest.declared || rest.quorumNode?.status?.address !== undefined;
-  const find = async (type: ResourceType, key: Key) =>
-    existed ? read(deps, type, key) : deps.informers.of<KubeObject>(type).get(key);
+  const find = async <T extends KubeObject>(type: ResourceType<T>, key: Key) =>
+    existed ? read(deps, type, key) : deps.informers.of(type).get(key);
   const [secret, service] = await Promise.all([
     find(SECRETS, { namespace, name: objectNames.nodeKey(name) }),
     find(SERVICES, { namespace, name: objectNames.peerService(name) }),
   ]);
   const key = heldNodeKey(secret);
   const volume = { namespace, name: `data-${name}-0` };
-  const clusterIP: unknown = service?.spec?.clusterIP;
+  const clusterIP = service?.spec?.clusterIP;
   return {
     organization: claim.organization.name,
     namespace,
@@ -245,7 +246,7 @@ function belongs(resource: QuorumNode | TesseraNode, consortium: Consortium, cla
   );
 }
 
-function heldNodeKey(secret: KubeObject | undefined): Held<NodeIdentity> {
+function heldNodeKey(secret: Secret | undefined): Held<NodeIdentity> {
   if (!secret) return { kind: 'absent' };
   const nodekey = secretText(secret, 'nodekey');
   if (nodekey === undefined) return { kind: 'invalid', message: 'key nodekey is missing' };

@@ -1,5 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -80,12 +81,12 @@ export async function gatherManaged(
   return { issuer, bundle: bundle([...trusted, ...[...new Set(inUse)].filter(valid).sort()]) };
 }
 
-function problemOf(certificate: KubeObject, secret: KubeObject | undefined, namespace: string): string {
+function problemOf(certificate: KubeObject, secret: Secret | undefined, namespace: string): string {
   const where = `Certificate ${namespace}/${PROBE}`;
   if (secretText(secret, 'tls.crt')) {
     return `${where} was issued without ca.crt, so its CA is unknown. Use an issuer that provides ca.crt, such as CA or Vault.`;
   }
-  const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+  const conditions = certificate.status?.conditions ?? [];
   const ready = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
   return `waiting for cert-manager to issue ${where}${ready?.message ? `: ${ready.message}` : ''}`;
 }

@@ -1,7 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { takeRotationStep } from '../../domain/pki/rotate.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
@@ -20,7 +19,7 @@ const LOOK_AGAIN_MS = 30_000;
  */
 export async function rotateAuthorities(
   deps: RotateDeps,
-  consortium: Consortium & KubeObject,
+  consortium: Consortium,
   observation: Observation,
 ): Promise<Date | undefined> {
   const rotations = decideRotations(observation);
@@ -34,7 +33,7 @@ export async function rotateAuthorities(
 
 async function take(
   deps: RotateDeps,
-  consortium: Consortium & KubeObject,
+  consortium: Consortium,
   observation: Observation,
   { organization, namespace, decision }: OrganizationRotation,
 ): Promise<void> {

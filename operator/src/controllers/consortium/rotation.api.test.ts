@@ -60,10 +60,11 @@ async function startProcess(): Promise<ControllerDeps> {
   return own;
 }
 
-const get = (type: ResourceType, key: { namespace?: string; name: string }) => client.get<KubeObject>(type, key);
+const get = <T extends KubeObject>(type: ResourceType<T>, key: { namespace?: string; name: string }) =>
+  client.get(type, key);
 const authority = async () => (await get(SECRETS, { namespace, name: 'organization-ca' }))!;
 const bundleOf = async (where: string, configMap: string) =>
-  certificatesOf((await get(CONFIGMAPS, { namespace: where, name: configMap }))!.data['ca.crt']);
+  certificatesOf((await get(CONFIGMAPS, { namespace: where, name: configMap }))!.data!['ca.crt']!);
 
 /** Ensures a leaf certificate, as a node's controller would. */
 const leaf = () =>
@@ -79,17 +80,18 @@ const leaf = () =>
 /** Reconciles once with up-to-date caches and returns the reason and message of CertificatesValid. */
 async function look(): Promise<string> {
   await seen();
-  await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium & KubeObject);
+  await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);
   await seen();
-  const { status } = (await get(CONSORTIUMS, { name })) as Consortium & KubeObject;
+  const { status } = (await get(CONSORTIUMS, { name })) as Consortium;
   const condition = status?.conditions?.find(({ type }) => type === 'CertificatesValid');
   return `${condition?.reason}: ${condition?.message}`;
 }
 
 async function seen(): Promise<void> {
-  for (const type of [SECRETS, CONFIGMAPS, PODS]) {
+  const types: ResourceType[] = [SECRETS, CONFIGMAPS, PODS];
+  for (const type of types) {
     await eventually(async () => {
-      const { items } = await client.list<KubeObject>(type, {
+      const { items } = await client.list(type, {
         namespace,
         labelSelector: `${labels.managedBy}=${MANAGED_BY}`,
       });
@@ -135,7 +137,7 @@ beforeAll(async () => {
   deps = await startProcess();
   await client.create(CONSORTIUMS, testConsortium(name));
   await eventually(() => deps.informers.consortiums.get({ name }) !== undefined, 'the Consortium is in the cache');
-  await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium & KubeObject);
+  await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);
   await client.create(SERVICEACCOUNTS, {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
@@ -158,7 +160,7 @@ describe("an organization's CA", () => {
   it('is not rotated while it is recent and no rotation is requested', async () => {
     expect(await look()).toMatch(/^CertificatesValid: /);
     old = secretText(await authority(), 'tls.crt')!;
-    expect(Object.keys((await authority()).data).sort()).toEqual(['tls.crt', 'tls.key']);
+    expect(Object.keys((await authority()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
   });
 
   it('gets a successor on request, which is added to every bundle before it issues', async () => {
@@ -208,7 +210,7 @@ describe("an organization's CA", () => {
     await look();
     const secret = await authority();
     expect(secretText(secret, 'tls.crt')).toBe(next);
-    expect(Object.keys(secret.data).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
+    expect(Object.keys(secret.data!).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     const order = await bundleOf(namespace, 'members-ca');
     expect(await look()).toMatch(new RegExp(`old CA.* Secret ${namespace}/box-tls`));
     // The organization's bundle starts with the issuing CA, which signals the switch to other controllers. `members-ca`
@@ -231,7 +233,7 @@ describe("an organization's CA", () => {
     expect(await look()).toMatch(/^CertificatesValid: /);
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next]);
     expect(await bundleOf(`${name}-bravo`, 'members-ca')).not.toContain(old);
-    expect(Object.keys((await authority()).data).sort()).toEqual(['tls.crt', 'tls.key']);
+    expect(Object.keys((await authority()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
     await leaf();
     expect(secretText(await get(SECRETS, { namespace, name: 'box-tls' }), 'ca.crt')).toBe(next);
   });
@@ -260,7 +262,7 @@ describe("the operator's CA", () => {
     const steps: string[][] = [];
     for (let i = 0; i < 8; i += 1) {
       await look();
-      steps.push(Object.keys((await get(SECRETS, key))!.data).sort());
+      steps.push(Object.keys((await get(SECRETS, key))!.data!).sort());
       pass(6 * minute);
     }
     const kinds = steps.map((keys) =>
@@ -277,7 +279,7 @@ describe("the operator's CA", () => {
 describe('certificate expiry', () => {
   it("is in the status for the operator's certificates and each organization's CA", async () => {
     await look();
-    const { status } = (await get(CONSORTIUMS, { name })) as Consortium & KubeObject;
+    const { status } = (await get(CONSORTIUMS, { name })) as Consortium;
     expect(status?.certificates?.map((certificate) => certificate.name)).toEqual([
       `${operatorNamespace}/quorum-operator-ca`,
       `${operatorNamespace}/quorum-operator-client-tls`,

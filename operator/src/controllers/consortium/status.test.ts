@@ -47,7 +47,7 @@ function status(observation: Observation) {
 }
 
 function condition(observation: Observation, type: string): Condition | undefined {
-  return (status(observation).conditions as Condition[]).find((candidate) => candidate.type === type);
+  return status(observation).conditions?.find((candidate) => candidate.type === type);
 }
 
 describe('the hash of block 0', () => {
@@ -277,7 +277,7 @@ describe('status', () => {
   it('reports Suspended and keeps its records', () => {
     const recorded = status(complete());
     const suspended = statusOfSuspended(consortium({ suspend: true }, recorded), now);
-    const conditions = suspended.conditions as Condition[];
+    const conditions = suspended.conditions!;
     expect(conditions.find(({ type }) => type === 'Ready')).toMatchObject({ status: 'False', reason: 'Suspended' });
     expect(conditions.some(({ type }) => type === 'Reconciling' || type === 'Stalled')).toBe(false);
     expect(suspended).toMatchObject({ genesis: recorded.genesis, validators: recorded.validators });
@@ -301,7 +301,7 @@ describe('status', () => {
       ],
     ])('reports %s and keeps its records', (_, error, message) => {
       const { recorded, next } = failure(error);
-      const ready = ((next?.conditions ?? []) as Condition[]).find(({ type }) => type === 'Ready');
+      const ready = (next?.conditions ?? []).find(({ type }) => type === 'Ready');
       expect(ready).toMatchObject({ status: 'False', reason: 'ReconcileFailed' });
       expect(ready?.message).toMatch(message);
       expect(next).toMatchObject({

@@ -1,7 +1,6 @@
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, headline, reasons } from '../../domain/reasons/consortium.ts';
@@ -60,7 +59,7 @@ export function statusOf(
   const passing = [attestations, transition, emergency, validatorsAgreed(observation), source].filter(
     (condition) => condition !== undefined,
   );
-  let conditions = ((consortium.status?.conditions ?? []) as readonly Condition[]).filter(
+  let conditions = (consortium.status?.conditions ?? []).filter(
     ({ type }) => !PASSING.has(type) || passing.some((condition) => condition.type === type),
   );
   for (const condition of [
@@ -87,9 +86,7 @@ export function statusOf(
 
 /** Returns condition ValidatorsAgreed. The stored condition is kept until the validators have been queried again. */
 export function validatorsAgreed({ consortium, votes }: Observation): DomainCondition | undefined {
-  return votes
-    ? votes.condition
-    : getCondition(consortium.status?.conditions as Condition[] | undefined, VALIDATORS_AGREED);
+  return votes ? votes.condition : getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
 }
 
 /** Records transitions once the genesis is stored. Keeps the previous records while it is missing. */
@@ -117,7 +114,7 @@ export function statusOfFailure(consortium: Consortium, error: unknown, now: Dat
  * because emergencies expire during suspension.
  */
 export function statusOfSuspended(consortium: Consortium, now: Date, emergency?: DomainCondition): ConsortiumStatus {
-  const recorded = consortium.status?.conditions as readonly Condition[] | undefined;
+  const recorded = consortium.status?.conditions;
   const conditions = emergency
     ? setCondition(recorded, { ...emergency, observedGeneration: consortium.metadata.generation ?? 0 }, now)
     : removeCondition(recorded, BREAK_GLASS);
@@ -131,7 +128,7 @@ function withReadiness(consortium: Consortium, verdict: Verdict, now: Date): Con
   const generation = consortium.metadata.generation ?? 0;
   const { conditions, observedGeneration } = consortium.status ?? {};
   const previous = {
-    conditions: (conditions ?? []) as readonly Condition[],
+    conditions: conditions ?? [],
     ...(observedGeneration === undefined ? {} : { observedGeneration }),
   };
   return { ...consortium.status, ...readyFrom(previous, verdict, generation, now) };
@@ -186,7 +183,7 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
 
 function notReady({ namespace, name, quorumNode }: ObservedNode): string | undefined {
   if (!quorumNode) return `QuorumNode ${namespace}/${name}: not found`;
-  const ready = getCondition(quorumNode.status?.conditions as Condition[] | undefined, 'Ready');
+  const ready = getCondition(quorumNode.status?.conditions, 'Ready');
   if (ready?.status === 'True') return undefined;
   return `QuorumNode ${namespace}/${name}: ${ready ? `${ready.reason}: ${ready.message}` : 'not reconciled yet'}`;
 }
@@ -310,9 +307,7 @@ function summary(observation: Observation): string {
   const validators = hostedValidators(observation);
   const ready = validators.filter((node) => notReady(node) === undefined).length;
   const members = observation.nodes.filter((node) => !node.declared);
-  const serving = members.filter((node) =>
-    isTrue(node.quorumNode?.status?.conditions as Condition[] | undefined, 'Ready'),
-  ).length;
+  const serving = members.filter((node) => isTrue(node.quorumNode?.status?.conditions, 'Ready')).length;
   const elsewhere = spec.validators.length - spec.validators.filter(({ node }) => node !== undefined).length;
   return [
     `${spec.organizations.length} organizations`,

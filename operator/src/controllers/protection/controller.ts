@@ -1,4 +1,3 @@
-import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { ARGO_SYNC_OPTIONS, missingMarks } from '@quorum-operator/common/api/marks.ts';
 import { HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { FIELD_MANAGER, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
@@ -30,7 +29,15 @@ interface Target {
 export function protectionController(deps: MarkDeps): Controller {
   /** Earliest time of each object's next read, in epoch milliseconds, by namespace. */
   const schedules = new Map<string, Map<string, number>>();
-  const watched = [QUORUMNODES, HSMSIGNERS, TESSERANODES, QUORUMBACKUPS, SECRETS, PERSISTENTVOLUMECLAIMS, JOBS];
+  const watched: ResourceType[] = [
+    QUORUMNODES,
+    HSMSIGNERS,
+    TESSERANODES,
+    QUORUMBACKUPS,
+    SECRETS,
+    PERSISTENTVOLUMECLAIMS,
+    JOBS,
+  ];
   return new Controller({
     name: 'protection',
     primary: deps.informers.namespaces,
@@ -66,7 +73,7 @@ function targetsIn({ informers }: MarkDeps, namespace: string, consortium: strin
     nodes: informers.quorumNodes.list(namespace),
     signers: informers.hsmSigners.list(namespace),
     tesseras: informers.tesseraNodes.list(namespace),
-    backups: informers.of(QUORUMBACKUPS).list(namespace) as unknown as QuorumBackup[],
+    backups: informers.of(QUORUMBACKUPS).list(namespace),
     secrets: informers.secrets.list(namespace),
     claims: informers.persistentVolumeClaims.list(namespace),
     jobs: informers.jobs.list(namespace),

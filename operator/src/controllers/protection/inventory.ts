@@ -4,7 +4,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, PersistentVolumeClaim, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { hostedOrganizations, organizationNamespace } from '../../domain/directory/claims.ts';
 import { baseSecretName, KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
@@ -19,9 +19,9 @@ export interface NamespaceContents {
   readonly signers: readonly HsmSigner[];
   readonly tesseras: readonly TesseraNode[];
   readonly backups: readonly QuorumBackup[];
-  readonly secrets: readonly KubeObject[];
-  readonly claims: readonly KubeObject[];
-  readonly jobs: readonly KubeObject[];
+  readonly secrets: readonly Secret[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly jobs: readonly Job[];
 }
 
 /** Lists the names of key Secrets that a resource uses or a deleted one left behind. Some may not exist. */
@@ -57,8 +57,8 @@ export function dataClaims({ nodes, signers, tesseras, backups, claims }: Namesp
  * Whether a signer's Secrets may be annotated, which changes their resourceVersion. Before the token Job has succeeded,
  * that would fail the Job's own write, or count as a corrected PIN and spend another HSM login attempt.
  */
-function isTokenSettled({ metadata, status }: HsmSigner, jobs: readonly KubeObject[]): boolean {
-  const present = getCondition(status?.conditions as Condition[] | undefined, 'TokenPresent')?.status === 'True';
+function isTokenSettled({ metadata, status }: HsmSigner, jobs: readonly Job[]): boolean {
+  const present = getCondition(status?.conditions, 'TokenPresent')?.status === 'True';
   return present && !jobs.some((job) => job.metadata.name === objectNames.token(metadata.name));
 }
 
@@ -87,7 +87,7 @@ function tesseraSecrets({ metadata, spec, status }: TesseraNode): string[] {
   ];
 }
 
-function holdsKey({ metadata: { name, labels: own = {} } }: KubeObject): boolean {
+function holdsKey({ metadata: { name, labels: own = {} } }: Secret): boolean {
   const instance = own[labels.instance] ?? '';
   const names = [objectNames.nodeKey, objectNames.token, objectNames.pin, databasePasswordName].map((of) =>
     of(instance),

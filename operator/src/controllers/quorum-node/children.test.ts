@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { BuiltIn } from '@quorum-operator/common/kube/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { observe, statefulSet } from '../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -14,10 +14,10 @@ async function written(
   madeFrom: number,
   live: { uid?: string; generation: number },
   seen: NodeObservation = observe(),
-): Promise<KubeObject[]> {
-  const manifests: KubeObject[] = [];
+): Promise<BuiltIn[]> {
+  const manifests: BuiltIn[] = [];
   const { uid } = seen.node.metadata;
-  const note = async (_: unknown, manifest: KubeObject) => {
+  const note = async (_: unknown, manifest: BuiltIn) => {
     manifests.push(manifest);
     return { object: manifest, changed: true };
   };
@@ -47,7 +47,7 @@ describe('a StatefulSet', () => {
     const template = { spec: { containers: [{ name: 'geth', image: 'quorum:before' }] } };
     const images = 'quorum:before sidecar:before';
     const kept = observe({ kept: { template, images, failed: 'member m' }, stopped: true });
-    const statefulSets = (await written(1, { generation: 1 }, kept)).filter(({ kind }) => kind === 'StatefulSet');
+    const statefulSets = (await written(1, { generation: 1 }, kept)).filter((one) => one.kind === 'StatefulSet');
     expect(statefulSets).toMatchObject([{ spec: { replicas: 0, template } }]);
     expect(statefulSets[0]!.spec.template).toBe(template);
     expect(statefulSets[0]!.metadata.annotations).toMatchObject({ [IMAGES_ANNOTATION]: images });

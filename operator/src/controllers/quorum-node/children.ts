@@ -2,6 +2,7 @@ import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { generateNodeKey, type NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   NETWORKPOLICIES,
@@ -42,7 +43,7 @@ import { certificateSecretOf, managersInUse, managersMade } from './transaction-
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
 /** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
-function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: T) {
   const { name, namespace } = manifest.metadata;
   return deps.applier.apply(type, manifest, deps.informers.of(type).get({ name, namespace: namespace! }) ?? null);
 }
@@ -175,7 +176,7 @@ export async function removeOldCertificates(
   const { name, namespace, uid: owner } = observation.node.metadata;
   const used = managersInUse(observation).map((manager) => certificateSecretOf(manager, observation));
   const old = deps.informers
-    .of<KubeObject>(SECRETS)
+    .of(SECRETS)
     .list(namespace)
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner))
     .filter(({ metadata }) => metadata.name.startsWith(`${name}-ptm-`) && !used.includes(metadata.name));
@@ -217,7 +218,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
 }
 
 /** Applies the gateway's configuration Secret and the StatefulSet. */
-export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<KubeObject> {
+export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<StatefulSet> {
   const frame = frameOf(observation);
   const { statefulSet } = observation;
   if (statefulSet && (await isOfLaterSpec(deps, statefulSet, frame.owner))) return statefulSet;
@@ -244,7 +245,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
   return object;
 }
 
-function withKept({ metadata, spec, ...rest }: KubeObject, { template, images }: KeptTemplate): KubeObject {
+function withKept({ metadata, spec, ...rest }: StatefulSet, { template, images }: KeptTemplate): StatefulSet {
   const annotations = { ...metadata.annotations, [IMAGES_ANNOTATION]: images };
   return { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
 }
@@ -253,7 +254,7 @@ function withKept({ metadata, spec, ...rest }: KubeObject, { template, images }:
  * Whether another operator instance built the StatefulSet from a newer spec than this cache has. Reverting it would
  * cause an extra restart. Anyone can write the annotation, so the API server must confirm the generation.
  */
-async function isOfLaterSpec(deps: ChildDeps, { metadata }: KubeObject, node: KubeObject): Promise<boolean> {
+async function isOfLaterSpec(deps: ChildDeps, { metadata }: StatefulSet, node: KubeObject): Promise<boolean> {
   const madeFrom = Number(metadata.annotations?.[GENERATION_ANNOTATION]);
   if (!(madeFrom > (node.metadata.generation ?? 0))) return false;
   const now = await deps.client.get(QUORUMNODES, keyOf(node));
@@ -268,9 +269,9 @@ async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame): Promise<v
 }
 
 /** Reads the claim template of an existing StatefulSet, which is immutable. */
-function claimTemplate(statefulSet: KubeObject | undefined): { size: string; storageClassName?: string } | undefined {
+function claimTemplate(statefulSet: StatefulSet | undefined): { size: string; storageClassName?: string } | undefined {
   const claim = statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
-  const size: unknown = claim?.resources?.requests?.storage;
+  const size = claim?.resources?.requests?.storage;
   if (typeof size !== 'string') return undefined;
-  return { size, ...(claim.storageClassName ? { storageClassName: claim.storageClassName } : {}) };
+  return { size, ...(claim?.storageClassName ? { storageClassName: claim.storageClassName } : {}) };
 }

@@ -1,3 +1,4 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import {
   CONSORTIUMS,
@@ -7,6 +8,7 @@ import {
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   NETWORKPOLICIES,
@@ -18,6 +20,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
@@ -43,7 +46,7 @@ export function quorumNodeController(
   removals?: RemovalLock,
   paired?: PairedStops,
 ): Controller {
-  const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
+  const nodes = deps.informers.of(QUORUMNODES);
   nodes.addIndexer(BY_CONSORTIUM, (node) => [node.spec.consortiumRef.name]);
   const reconciler = new QuorumNodeReconciler(deps, lock, removals, paired);
   return new Controller({
@@ -58,10 +61,10 @@ export function quorumNodeController(
 }
 
 function watches(deps: ControllerDeps): Watch[] {
-  const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
+  const nodes = deps.informers.of(QUORUMNODES);
   const inNamespace = (namespace: string | undefined, named: (node: QuorumNode) => boolean): Key[] =>
-    (nodes.list(namespace) as unknown as QuorumNode[]).filter(named).map(keyOf);
-  const children = [
+    nodes.list(namespace).filter(named).map(keyOf);
+  const children: ResourceType[] = [
     STATEFULSETS,
     PODS,
     SERVICES,
@@ -74,7 +77,7 @@ function watches(deps: ControllerDeps): Watch[] {
     ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
     {
       informer: deps.informers.of(CONFIGMAPS),
-      keys: (configMap: KubeObject) =>
+      keys: (configMap: ConfigMap) =>
         isShared(configMap) ? inNamespace(configMap.metadata.namespace, () => true) : instanceKeys(configMap),
     },
     {
@@ -94,7 +97,7 @@ function watches(deps: ControllerDeps): Watch[] {
     {
       // A backup that requests or finishes a copy of the chain data.
       informer: deps.informers.of(QUORUMBACKUPS),
-      keys: ({ metadata, spec }: KubeObject) =>
+      keys: ({ metadata, spec }: QuorumBackup) =>
         inNamespace(metadata.namespace, (node) => node.metadata.name === spec?.chainData?.nodeRef?.name),
     },
     {

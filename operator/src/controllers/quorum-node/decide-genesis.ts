@@ -1,6 +1,5 @@
 /** Policies that decide whether a node may start on its genesis and adopted data. */
 
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -46,7 +45,7 @@ export const dataFits: Policy = (observation) => {
 /** Blocks the first start until the Consortium confirms that its imported genesis is final. See `requestedGenesis`. */
 export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
   if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
-  const ready = getCondition(consortium.status?.conditions as Condition[] | undefined, 'GenesisReady');
+  const ready = getCondition(consortium.status?.conditions, 'GenesisReady');
   const why = ready?.status === 'False' ? ` ${ready.message}` : '';
   return waiting(
     reasons.GenesisNotReady,

@@ -1,4 +1,6 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import {
   demoConsortium,
@@ -257,7 +259,10 @@ describe('the checks of a node', () => {
     const node = member({ tesseraRef: { name: 'box' } });
     const running = (manager: string) => {
       const args = ['--ptm.url', `https://${manager}.demo-alpha.svc:9101`];
-      return { ...statefulSet('one'), spec: { template: { spec: { containers: [{ name: 'geth', args }] } } } };
+      return partial<StatefulSet>({
+        ...statefulSet('one'),
+        spec: { template: { spec: { containers: [{ name: 'geth', args }] } } },
+      });
     };
 
     it('can get a new template while its Tessera is not Ready', () => {
@@ -277,12 +282,12 @@ describe('the checks of a node', () => {
       tessera.spec.keys = [{ name: 'sealed', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
       const reasonsWith = (signer: string | undefined) => {
         const there = running('old-box');
-        const template = { metadata: { labels: { [labels.signer]: signer } }, ...there.spec.template };
+        const template = { metadata: { labels: { [labels.signer]: signer! } }, ...there.spec.template };
         const observation = {
           node: signs,
           signer: hsmSigner(),
           tessera,
-          statefulSet: { ...there, spec: { template } },
+          statefulSet: { ...there, spec: { ...there.spec, template } },
         };
         return decide(observe(observation)).map(({ reason }) => reason);
       };

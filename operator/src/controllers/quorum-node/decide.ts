@@ -1,5 +1,4 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { issuerFinding } from '../../domain/gateway/issuer-status.ts';
@@ -244,7 +243,7 @@ export function decide(observation: NodeObservation): Finding[] {
  */
 export function requestedGenesis(observation: NodeObservation): string | undefined {
   const { node, consortium, genesis } = observation;
-  const conditions = consortium?.status?.conditions as Condition[] | undefined;
+  const conditions = consortium?.status?.conditions;
   const asks =
     consortium &&
     isProvisional(consortium) &&

@@ -1,7 +1,7 @@
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeEvent } from '@quorum-operator/common/kube/manifests.ts';
 import { EVENTS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -26,7 +26,7 @@ let client: KubeClient;
 let operator: TestOperator;
 
 const validator = (spec: object = {}) => testMember(consortium, 'QuorumNode', NAME, { role: 'Validator', ...spec });
-const live = () => client.get<KubeObject>(QUORUMNODES, key);
+const live = () => client.get(QUORUMNODES, key);
 const gone = () => eventually(async () => (await live()) === undefined, 'the QuorumNode is gone');
 const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` });
 const annotate = (word: string) =>
@@ -44,14 +44,14 @@ async function sayThatItRan(): Promise<void> {
   const status = { validator: true, lastBlock: { number: 7, time: '2026-01-01T00:00:00Z' } };
   await client.patch(QUORUMNODES, key, { status }, { subresource: 'status' });
   await eventually(
-    () => operator.deps.informers.of<KubeObject>(QUORUMNODES).get(key)?.status?.validator === true,
+    () => operator.deps.informers.of(QUORUMNODES).get(key)?.status?.validator === true,
     'the cache shows that the node ran',
   );
 }
 
-async function events(reason: string): Promise<KubeObject[]> {
+async function events(reason: string): Promise<KubeEvent[]> {
   await operator.deps.events.flush();
-  const { items } = await client.list<KubeObject>(EVENTS, { namespace });
+  const { items } = await client.list(EVENTS, { namespace });
   return items.filter((event) => event.reason === reason);
 }
 
@@ -89,12 +89,12 @@ describe('a deleted QuorumNode', () => {
 
   it('waits for voters across an operator restart, and can be forced with a warning', async () => {
     await client.create(QUORUMNODES, validator());
-    const { address } = (await guarded()).status;
+    const { address } = (await guarded()).status!;
     await sayThatItRan();
     await client.delete(QUORUMNODES, key);
     const waits = () =>
       eventually(async () => {
-        const condition = getCondition((await live())?.status?.conditions as Condition[], 'Ready');
+        const condition = getCondition((await live())?.status?.conditions, 'Ready');
         return condition?.reason === 'VotersUnreachable' ? condition : undefined;
       }, 'the QuorumNode waits for voters');
     expect((await waits()).message).toContain(
@@ -105,7 +105,7 @@ describe('a deleted QuorumNode', () => {
     await annotate('another-node');
     await waits();
     const still = await live();
-    expect(still?.status.address).toBe(address);
+    expect(still?.status?.address).toBe(address);
     await annotate('force');
     await gone();
     expect((await events('RemovedWithoutVote')).map(({ type }) => type)).toEqual(['Warning']);

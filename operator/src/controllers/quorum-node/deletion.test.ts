@@ -1,4 +1,5 @@
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   LEASES,
@@ -6,7 +7,8 @@ import {
   PODS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
 import { demoConsortium, identities, NOW, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
@@ -56,7 +58,7 @@ async function written(there: Map<ResourceType, unknown>, purpose: string, secon
     status: { write: async () => undefined },
     client: {
       get: async () => lease,
-      patch: async ({ kind }: ResourceType, _: Key, { spec }: KubeObject) => found.push({ kind, ...spec }),
+      patch: async ({ kind }: ResourceType, _: Key, { spec }: UntypedObject) => found.push({ kind, ...spec }),
     },
   } as unknown as ControllerDeps;
   const log = pino({ level: 'silent' });
@@ -84,7 +86,7 @@ it('does not release a deleted validator based on the validator set of a syncing
   expect(await written(answers, 'Restart', 5)).toEqual([]);
 });
 
-it.each<[string, KubeObject | undefined, string, number, unknown[]]>([
+it.each<[string, Pod | undefined, string, number, unknown[]]>([
   [
     'releases it once the next pod is Ready',
     { ...pod(), metadata: { ...pod().metadata, uid: 'next' } },

@@ -4,7 +4,7 @@ import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
-import { type Condition, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes, MEMBERS_KEY, parseDirectory } from '../../domain/directory/directory.ts';
@@ -155,7 +155,7 @@ export class Deletion {
   ): Promise<void> {
     const generation = node.metadata.generation ?? 0;
     const now = this.#deps.now();
-    const previous = node.status?.conditions as Condition[] | undefined;
+    const previous = node.status?.conditions;
     const before = getCondition(previous, 'Ready');
     const address = node.status?.address?.toLowerCase() ?? '';
     const seated = ballot && 'set' in ballot ? ballot.set.includes(address) : undefined;
@@ -192,11 +192,11 @@ export class Deletion {
 
   #consortium(node: QuorumNode): Consortium | undefined {
     const { name } = node.spec.consortiumRef;
-    return this.#deps.informers.of<KubeObject>(CONSORTIUMS).get({ name }) as Consortium | undefined;
+    return this.#deps.informers.of(CONSORTIUMS).get({ name });
   }
 
   #nodes(node: QuorumNode): QuorumNode[] {
-    return nodesOf(this.#deps.informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    return nodesOf(this.#deps.informers.of(QUORUMNODES), node.spec.consortiumRef.name);
   }
 
   #organizations(node: QuorumNode): Map<string, string> {
@@ -207,7 +207,7 @@ export class Deletion {
 /** Maps the lowercase address of each node in the member directory to its organization. */
 export function organizationsByAddress(deps: Pick<ControllerDeps, 'informers'>, node: QuorumNode): Map<string, string> {
   const key = { namespace: node.metadata.namespace!, name: objectNames.members(node.spec.consortiumRef.name) };
-  const text: unknown = deps.informers.of(CONFIGMAPS).get(key)?.data?.[MEMBERS_KEY];
+  const text = deps.informers.of(CONFIGMAPS).get(key)?.data?.[MEMBERS_KEY];
   if (typeof text !== 'string') return new Map();
   return new Map(allNodes(parseDirectory(text)).map((entry) => [entry.address.toLowerCase(), entry.organization]));
 }

@@ -2,9 +2,10 @@ import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, NETWORKPOLICIES, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -29,10 +30,10 @@ const remote = {
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, object: string) => client.get<KubeObject>(type, { namespace, name: object });
+const get = <T extends KubeObject>(type: ResourceType<T>, object: string) =>
+  client.get(type, { namespace, name: object });
 const expose = (exposure: object | null) => client.patch(QUORUMNODES, { namespace, name }, { spec: { exposure } });
-const flags = async () =>
-  (await get(STATEFULSETS, name))?.spec.template.spec.containers[0].args.join(' ') as string | undefined;
+const flags = async () => (await get(STATEFULSETS, name))?.spec.template.spec.containers[0]?.args?.join(' ');
 const enode = (endpoint: RegExp) =>
   eventually(
     async () => endpoint.test((await get(QUORUMNODES, name))?.status?.externalEnode ?? ''),
@@ -47,7 +48,10 @@ beforeAll(async () => {
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
   const { spec, ...rest } = testConsortium(consortium);
   const echo = { name: 'echo', hosted: false, remote };
-  await client.create(CONSORTIUMS, { ...rest, spec: { ...spec, organizations: [...spec.organizations, echo] } });
+  await client.create<UntypedObject>(CONSORTIUMS, {
+    ...rest,
+    spec: { ...spec, organizations: [...spec.organizations, echo] },
+  });
 });
 
 afterAll(async () => {
@@ -61,7 +65,7 @@ describe('a node exposed outside the cluster', () => {
     const exposure = { type: 'LoadBalancer', loadBalancerClass: 'example.com/a', annotations };
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', name, { role: 'Validator', exposure }));
     const condition = await eventually(async () => {
-      const found = getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
+      const found = getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the node waits');
     expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
@@ -84,9 +88,9 @@ describe('a node exposed outside the cluster', () => {
   it('allows ingress from remote ranges and egress to the ports of remote enodes', async () => {
     const { ingress, egress } = (await get(NETWORKPOLICIES, name))!.spec;
     const ipBlock = { cidr: '198.51.100.0/24' };
-    const rule = ingress.find(({ ports }: { ports: { port: number }[] }) => ports[0]!.port === 30303);
-    expect(rule.from).toContainEqual({ ipBlock });
-    expect(egress.find(({ ports }: { ports: { port: number }[] }) => ports[0]!.port === 31303).to).toEqual([
+    const rule = ingress?.find(({ ports }) => ports?.[0]?.port === 30303);
+    expect(rule?.from).toContainEqual({ ipBlock });
+    expect(egress?.find(({ ports }) => ports?.[0]?.port === 31303)?.to).toEqual([
       { ipBlock },
       { ipBlock: { cidr: '198.51.100.4/32' } },
     ]);
@@ -103,7 +107,7 @@ describe('a node exposed outside the cluster', () => {
 
   it('keeps its Service and address when the class changes, until the Service is deleted', async () => {
     const condition = async () =>
-      getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'LoadBalancerClassApplied');
+      getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'LoadBalancerClassApplied');
     const { uid } = (await get(SERVICES, service))!.metadata;
     await expose({ loadBalancerClass: 'example.com/b', annotations: { 'example.com/new': 'yes' } });
     expect((await eventually(condition, 'the change is reported')).message).toContain(`delete service ${service}`);

@@ -1,5 +1,5 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import {
   CONSORTIUMS,
@@ -8,11 +8,10 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
 import { confirms } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -43,19 +42,13 @@ export async function gather(
   node: QuorumNode,
   now: { readonly door: DoorReading | undefined; readonly prepared: boolean },
 ): Promise<NodeObservation> {
-  const cached = <T extends KubeObject = KubeObject>(
-    type: ResourceType,
-    name: string,
-    namespace = node.metadata.namespace,
-  ) => deps.informers.of<T>(type).get({ name, ...(namespace ? { namespace } : {}) });
+  const cached = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = node.metadata.namespace) =>
+    deps.informers.of(type).get({ name, ...(namespace ? { namespace } : {}) });
   const { name } = node.metadata;
   const { consortiumRef, signerRef, tesseraRef } = node.spec;
-  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: consortiumRef.name }) as
-    | Consortium
-    | undefined;
-  const signer = signerRef && (cached(HSMSIGNERS, signerRef.name) as HsmSigner | undefined);
-  const tessera =
-    tesseraRef && (cached(TESSERANODES, tesseraRef.name, tesseraRef.namespace) as TesseraNode | undefined);
+  const consortium = deps.informers.of(CONSORTIUMS).get({ name: consortiumRef.name });
+  const signer = signerRef && cached(HSMSIGNERS, signerRef.name);
+  const tessera = tesseraRef && cached(TESSERANODES, tesseraRef.name, tesseraRef.namespace);
   const operator = {
     namespace: deps.config.namespace,
     sidecarImage: deps.config.sidecarImage,
@@ -75,7 +68,7 @@ export async function gather(
       earlierConfigurations(
         consortiumRef.name,
         genesis.configMap!,
-        deps.informers.of<KubeObject>(CONFIGMAPS).list(node.metadata.namespace),
+        deps.informers.of(CONFIGMAPS).list(node.metadata.namespace),
       ),
     genesisUnconfirmed: consortium && genesis && !confirms(consortium, genesis.sha256),
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
@@ -101,7 +94,7 @@ export async function gather(
     copyFor: copyWish(deps, node),
     others: otherNodes(deps, node, operator),
     doors: doorsOf(
-      nodesOf(deps.informers.of<KubeObject>(QUORUMNODES), consortiumRef.name).filter(
+      nodesOf(deps.informers.of(QUORUMNODES), consortiumRef.name).filter(
         (other) => other.metadata.uid !== node.metadata.uid,
       ),
       node.spec.organization,
@@ -115,7 +108,7 @@ function defaultSenders(
   tesseras: readonly (TransactionManager | undefined)[],
 ): Record<string, string> {
   const entries = tesseras.flatMap((key): [string, string][] => {
-    const sender: unknown = key && informers.of<KubeObject>(TESSERANODES).get(key)?.status?.publicKeys?.[0];
+    const sender = key && informers.of(TESSERANODES).get(key)?.status?.publicKeys?.[0];
     return key && typeof sender === 'string' ? [[key.name, sender]] : [];
   });
   return Object.fromEntries(entries);
@@ -123,9 +116,9 @@ function defaultSenders(
 
 /** Returns the oldest node in the namespace that references the signer. */
 function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
-  const age = ({ metadata: { creationTimestamp, name } }: KubeObject) => `${creationTimestamp} ${name}`;
+  const age = ({ metadata: { creationTimestamp, name } }: QuorumNode) => `${creationTimestamp} ${name}`;
   const [first] = informers
-    .of<KubeObject>(QUORUMNODES)
+    .of(QUORUMNODES)
     .list(metadata.namespace)
     .filter(({ spec }) => spec.signerRef?.name === signer)
     .sort((one, other) => (age(one) < age(other) ? -1 : 1));
@@ -137,12 +130,12 @@ export function copyWish(
   { informers }: Pick<GatherDeps, 'informers'>,
   { metadata, spec }: QuorumNode,
 ): string | undefined {
-  const asks = ({ metadata: { deletionTimestamp }, spec: backup, status }: KubeObject) =>
+  const asks = ({ metadata: { deletionTimestamp }, spec: backup, status }: QuorumBackup) =>
     !deletionTimestamp &&
     status?.copy?.node === metadata.name &&
     backup.organization === spec.organization &&
     backup.consortiumRef.name === spec.consortiumRef.name;
-  return informers.of<KubeObject>(QUORUMBACKUPS).list(metadata.namespace).find(asks)?.metadata.name;
+  return informers.of(QUORUMBACKUPS).list(metadata.namespace).find(asks)?.metadata.name;
 }
 
 /**
@@ -167,7 +160,7 @@ async function readNodeKey(
 ): Promise<Pick<NodeObservation, 'identity' | 'keyProblem' | 'keyNeedsCleaning'>> {
   const key: Key = { namespace: node.metadata.namespace!, name: objectNames.nodeKey(node.metadata.name) };
   let secret = deps.informers.of(SECRETS).get(key);
-  const reason = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready')?.reason;
+  const reason = getCondition(node.status?.conditions, 'Ready')?.reason;
   const brought =
     consortium?.spec.genesis.import || reason === reasons.NodeKeyNotReady || reason === reasons.KeyInvalid;
   const exists = node.status?.address !== undefined || node.spec.adopt || isDeclaredValidator({ node, consortium });

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { BuiltIn, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
 import {
@@ -155,7 +155,7 @@ const fixtures: Record<string, NodeObservation> = {
   }),
 };
 
-function manifests(observation: NodeObservation): KubeObject[] {
+function manifests(observation: NodeObservation): BuiltIn[] {
   const frame = frameOf(observation);
   const exposure = observation.node.spec.exposure?.type;
   const { name: node, namespace, consortium, organization } = frame;
@@ -174,10 +174,13 @@ function manifests(observation: NodeObservation): KubeObject[] {
   ];
 }
 
+const podSpecOf = (observation: NodeObservation): PodSpec =>
+  manifests(observation).find((one) => one.kind === 'StatefulSet')!.spec.template.spec;
+
 const GATEWAY_VOLUMES = ['hsm-pin', 'hsm-token', 'database-tls', 'door-config'];
 
 it.each(GATEWAY_VOLUMES)('at least one fixture has a volume named %s', (name) => {
-  const volumes = Object.values(fixtures).flatMap((one) => manifests(one).at(-1)!.spec.template.spec.volumes);
+  const volumes = Object.values(fixtures).flatMap((one) => podSpecOf(one).volumes);
   expect(volumes).toContainEqual(expect.objectContaining({ name }));
 });
 
@@ -193,15 +196,15 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
 
   it('gets a gateway configuration that the schema accepts unchanged', () => {
     const secret = doorConfigSecret(frameOf(observation), doorPlanOf(observation));
-    const text = Buffer.from(secret.data['door.json'], 'base64').toString('utf8');
+    const text = Buffer.from(secret.data!['door.json']!, 'base64').toString('utf8');
     expect(doorConfigSchema.parse(JSON.parse(text))).toEqual(JSON.parse(text));
   });
 
   it('mounts the node key only in geth, and the PIN and token only in the gateway', () => {
-    const spec = manifests(observation).at(-1)!.spec.template.spec;
+    const spec = podSpecOf(observation);
     const seenBy = (volume: string) =>
-      [...spec.initContainers, ...spec.containers]
-        .filter(({ volumeMounts }) => volumeMounts.some((mount: { name: string }) => mount.name === volume))
+      [...spec.initContainers!, ...spec.containers]
+        .filter(({ volumeMounts }) => volumeMounts?.some((mount) => mount.name === volume))
         .map((container) => container.name);
     expect(seenBy('nodekey')).toEqual(['geth']);
     for (const volume of GATEWAY_VOLUMES) {
@@ -243,14 +246,14 @@ it('mounts a database password only in the gateway, from an optional Secret, wit
   const node = quorumNode({ signerRef: { name: 'alpha-signer' } });
   const observation = observe({ node, signer: hsmSigner({ database: { postgres } }) });
   expect(decide(observation)).toEqual([]);
-  const { volumes, initContainers, containers } = manifests(observation).at(-1)!.spec.template.spec;
-  const config = doorConfigSecret(frameOf(observation), doorPlanOf(observation)).data['door.json'];
+  const { volumes, initContainers, containers } = podSpecOf(observation);
+  const config = doorConfigSecret(frameOf(observation), doorPlanOf(observation)).data!['door.json']!;
   const { database } = doorConfigSchema.parse(JSON.parse(Buffer.from(config, 'base64').toString())).signer!;
   const secretsAt = (file: string) =>
-    [...initContainers, ...containers].flatMap(({ name, volumeMounts }) =>
-      (volumeMounts as { name: string; mountPath: string }[])
+    [...initContainers!, ...containers].flatMap(({ name, volumeMounts }) =>
+      volumeMounts!
         .filter(({ mountPath }) => mountPath === dirname(file))
-        .map((mount) => [name, volumes.find((volume: { name: string }) => volume.name === mount.name).secret]),
+        .map((mount) => [name, volumes!.find((volume) => volume.name === mount.name)!.secret]),
     );
   if (database.kind !== 'postgres') throw new Error('expected Postgres');
   expect(secretsAt(database.passwordFile!)).toMatchObject([

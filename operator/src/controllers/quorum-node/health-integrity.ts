@@ -2,8 +2,9 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import { type Condition, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { type Condition, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import type { DoorTarget } from '../../domain/gateway-client/client.ts';
@@ -87,7 +88,7 @@ export class IntegrityWatch {
       const reported = info?.protocols?.eth?.config;
       if (!reported) return undefined;
       const differences = configurationDifferences(declared.effective.config, reported as never);
-      const configHash: unknown = genesis?.data?.configHash;
+      const configHash = genesis?.data?.configHash;
       return { differences, ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}) };
     } catch (error) {
       this.#deps.log.debug({ err: error }, 'Failed to read the chain configuration of a node, will retry');
@@ -112,8 +113,8 @@ export function reorganizationsIn(metrics: string): number | undefined {
 }
 
 /** Returns the name of the genesis ConfigMap that the pod mounts. */
-function genesisOf(pod: KubeObject | undefined): string | undefined {
-  const volumes = (pod?.spec?.volumes ?? []) as { name: string; configMap?: { name?: string } }[];
+function genesisOf(pod: Pod | undefined): string | undefined {
+  const volumes = pod?.spec?.volumes ?? [];
   return volumes.find(({ name }) => name === GENESIS_VOLUME)?.configMap?.name;
 }
 

@@ -1,4 +1,3 @@
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { blockAge, freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { timingInForce } from '../../domain/consensus/timing-in-force.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
@@ -52,7 +51,7 @@ export function proposesNothing(observation: Pick<NodeObservation, 'node' | 'pod
   const { blockPeriodSeconds, emptyBlockPeriodSeconds, requestTimeoutSeconds } = timingInForce(consortium);
   const turn = (emptyBlockPeriodSeconds ?? blockPeriodSeconds) + requestTimeoutSeconds;
   const since = Date.parse(time) - 3000 * validators.length * turn;
-  const seated = getCondition(node.status?.conditions as Condition[] | undefined, 'InValidatorSet');
+  const seated = getCondition(node.status?.conditions, 'InValidatorSet');
   const runsSince = pod && gethStartedAt(pod);
   return (
     seated?.status === 'True' &&

@@ -5,7 +5,7 @@ import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/q
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, PodTemplateSpec, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
@@ -45,9 +45,9 @@ export interface NodeObservation {
   readonly keyProblem?: string | undefined;
   /** Whether the key has a byte order mark or whitespace that geth would reject. */
   readonly keyNeedsCleaning?: boolean | undefined;
-  readonly peerService?: KubeObject | undefined;
+  readonly peerService?: Service | undefined;
   /** The Service for peers outside the cluster. */
-  readonly externalService?: KubeObject | undefined;
+  readonly externalService?: Service | undefined;
   readonly signer?: HsmSigner | undefined;
   /** Name of the oldest node with this signer, whose volume holds an embedded signer database. */
   readonly signerKeeper?: string | undefined;
@@ -55,8 +55,8 @@ export interface NodeObservation {
   /** Default sender key by TesseraNode name, for the Tessera in the spec and the one that the pod still uses. */
   readonly senders?: Readonly<Record<string, string>> | undefined;
   readonly issuers: readonly IssuerReading[];
-  readonly statefulSet?: KubeObject | undefined;
-  readonly pod?: KubeObject | undefined;
+  readonly statefulSet?: StatefulSet | undefined;
+  readonly pod?: Pod | undefined;
   readonly door?: DoorReading | undefined;
   /** Name of the pod's Kubernetes node, if it is cordoned. */
   readonly cordoned?: string | undefined;
@@ -81,7 +81,7 @@ export interface NodeObservation {
 
 /** The pod template with which a node last served. */
 export interface KeptTemplate {
-  readonly template: object;
+  readonly template: PodTemplateSpec;
   /** Images requested for this template, as `imagesKey` joins them. */
   readonly images: string;
   /** Role and name of the node that failed with the new images. Undefined if this node is only waiting for its turn. */

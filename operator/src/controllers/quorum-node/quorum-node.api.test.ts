@@ -4,6 +4,7 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   NAMESPACES,
@@ -15,7 +16,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
@@ -67,15 +68,15 @@ let client: KubeClient;
 let operator: TestOperator;
 
 const node = (name: string, spec: object) => testMember(consortium, 'QuorumNode', name, spec);
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
-const ready = async (name: string) =>
-  getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
+const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
 const becomes = (name: string, reason: string) =>
   eventually(async () => {
     const condition = await ready(name);
     return condition?.reason === reason ? condition : undefined;
   }, `QuorumNode ${name} has reason ${reason}`);
-const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+  eventually(() => get(type, name), `${type.kind} ${name} exists`);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
@@ -145,7 +146,7 @@ describe('a QuorumNode created before its dependencies', () => {
     await client.create(QUORUMNODES, node('alpha-validator', { role: 'Validator' }));
     const condition = await becomes('alpha-validator', 'ConsortiumNotFound');
     expect(condition.message).toContain(`Consortium ${consortium}`);
-    const conditions = (await get(QUORUMNODES, 'alpha-validator'))!.status.conditions as Condition[];
+    const conditions = (await get(QUORUMNODES, 'alpha-validator'))!.status!.conditions;
     expect(getCondition(conditions, 'Stalled')).toBeUndefined();
   });
 
@@ -161,10 +162,10 @@ describe('a QuorumNode created before its dependencies', () => {
       [NETWORKPOLICIES, 'alpha-validator'],
       [PODDISRUPTIONBUDGETS, 'alpha-validator'],
     ] as const) {
-      expect(await get(type, name), `${type.kind} ${name}`).toBeDefined();
+      expect(await get<KubeObject>(type, name), `${type.kind} ${name}`).toBeDefined();
     }
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
-    expect(status.enode).toMatch(/^enode:\/\/[0-9a-f]{128}@\d+\.\d+\.\d+\.\d+:30303\?discport=0$/);
+    expect(status?.enode).toMatch(/^enode:\/\/[0-9a-f]{128}@\d+\.\d+\.\d+\.\d+:30303\?discport=0$/);
     await becomes('alpha-validator', 'PodStarting');
   });
 
@@ -218,14 +219,15 @@ describe('a member with a signer, Tessera and a token issuer', () => {
     // Tessera's server certificate.
     const shown = await exists(SECRETS, 'alpha-member-ptm-tls');
     expect(issuedBy(secretText(shown, 'tls.crt')!, authority)).toBe(true);
-    const organization = (await get(CONFIGMAPS, 'organization-ca'))!.data['ca.crt'];
+    const organization = (await get(CONFIGMAPS, 'organization-ca'))!.data!['ca.crt']!;
     expect(secretText(shown, 'ca.crt')).toBe(organization);
   });
 
   it("appears in the validator's list of allowed peers", async () => {
-    const publicKey = Buffer.from((await get(SECRETS, 'alpha-member-nodekey'))!.data.publicKey, 'base64').toString();
+    const publicKey = Buffer.from((await get(SECRETS, 'alpha-member-nodekey'))!.data!.publicKey!, 'base64').toString();
     await eventually(
-      async () => (await get(CONFIGMAPS, 'alpha-validator-peers'))!.data['permissioned-nodes.json'].includes(publicKey),
+      async () =>
+        (await get(CONFIGMAPS, 'alpha-validator-peers'))!.data!['permissioned-nodes.json']!.includes(publicKey),
       "the member is in the validator's list of allowed peers",
     );
   });
@@ -233,7 +235,7 @@ describe('a member with a signer, Tessera and a token issuer', () => {
 
 describe('pods', () => {
   it('have the default settings, and a certificate for the cluster domain', async () => {
-    expect((await get(STATEFULSETS, 'alpha-validator'))!.spec.template.metadata.labels.team).toBe('ledger');
+    expect((await get(STATEFULSETS, 'alpha-validator'))!.spec.template.metadata?.labels?.team).toBe('ledger');
     const { dnsNames } = inspect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')!);
     expect(dnsNames).toContain(`alpha-validator.${namespace}.svc.corp.example`);
   });
@@ -248,7 +250,7 @@ describe('pods', () => {
     const admitted = await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
     expect(admitted.spec.shareProcessNamespace).toBe(true);
     const privileged = structuredClone(pod);
-    privileged.spec.containers[0].securityContext.allowPrivilegeEscalation = true;
+    privileged.spec.containers[0]!.securityContext!.allowPrivilegeEscalation = true;
     await expect(client.apply(PODS, privileged, { fieldManager: 'test', dryRun: true })).rejects.toThrow(/restricted/);
   });
 });
@@ -289,7 +291,7 @@ async function revision(updateRevision: string, name = 'alpha-validator'): Promi
 }
 
 /** Creates a pod from the node's template and marks it as serving. */
-async function runPod(name: string, updateRevision: string): Promise<KubeObject> {
+async function runPod(name: string, updateRevision: string): Promise<Pod> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
   const created = await client.create(PODS, pod);
@@ -299,7 +301,7 @@ async function runPod(name: string, updateRevision: string): Promise<KubeObject>
 }
 
 describe('a validator with a running pod', () => {
-  let pod: KubeObject;
+  let pod: Pod;
 
   it("is Ready based on its gateway's status, and is connected to missing peers", async () => {
     pod = await runPod('alpha-validator', 'one');
@@ -330,10 +332,7 @@ describe('a validator with a running pod', () => {
 describe('a member that switches to another Tessera', () => {
   const name = 'alpha-mover';
   const mounted = async () => {
-    const volumes = (await get(STATEFULSETS, name))?.spec.template.spec.volumes as {
-      name: string;
-      secret?: { secretName: string };
-    }[];
+    const volumes = (await get(STATEFULSETS, name))?.spec.template.spec.volumes;
     return volumes?.find((volume) => volume.name === 'ptm-tls')?.secret?.secretName;
   };
   const isTakenBy = async (authority: string, secretName: string) =>

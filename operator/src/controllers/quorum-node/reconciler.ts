@@ -1,8 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import { type Condition, type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { DOOR_CONFIG_LABEL } from '../../domain/gateway/config.ts';
@@ -93,7 +94,7 @@ export class QuorumNodeReconciler {
 
   async reconcile(key: Key, { log }: ReconcileContext): Promise<Outcome> {
     const id = keyString(key);
-    const node = this.#deps.informers.of<KubeObject>(QUORUMNODES).get(key) as QuorumNode | undefined;
+    const node = this.#deps.informers.of(QUORUMNODES).get(key);
     if (!node) {
       this.#doors.forget(id);
       this.#rollouts.forget(id);
@@ -115,7 +116,7 @@ export class QuorumNodeReconciler {
     if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
     if (node.spec.suspend) {
       this.#hold.suspend(key);
-      await this.#wake(this.#deps.informers.of<KubeObject>(STATEFULSETS).get(key));
+      await this.#wake(this.#deps.informers.of(STATEFULSETS).get(key));
       await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
       return { kind: 'done' };
     }
@@ -178,7 +179,7 @@ export class QuorumNodeReconciler {
     if (outcome.kind !== 'requeue') return outcome;
     let rejection: Rejection | undefined;
     try {
-      const statefulSet = this.#deps.informers.of<KubeObject>(STATEFULSETS).get(keyOf(node));
+      const statefulSet = this.#deps.informers.of(STATEFULSETS).get(keyOf(node));
       if (copyWish(this.#deps, node) === undefined) await this.#wake(statefulSet);
       await this.#rollouts.leave(node);
     } catch (error) {
@@ -187,13 +188,13 @@ export class QuorumNodeReconciler {
       // Ready is already False, and reports the vote.
       rejections.add(rejection, true);
     }
-    if (rejection || getCondition(node.status?.conditions as Condition[] | undefined, APPLIED))
+    if (rejection || getCondition(node.status?.conditions, APPLIED))
       await rejections.report(this.#deps.status.withLatest(QUORUMNODES, node).status ?? {}, undefined);
     return outcome;
   }
 
   /** Scales a node that was stopped for a copy back to one pod, even if its template cannot be applied. */
-  async #wake(statefulSet: KubeObject | undefined): Promise<void> {
+  async #wake(statefulSet: StatefulSet | undefined): Promise<void> {
     if (statefulSet?.spec?.replicas !== 0) return;
     const { name, namespace } = statefulSet.metadata;
     await this.#deps.client.patch(STATEFULSETS, { name, namespace: namespace! }, { spec: { replicas: 1 } });
@@ -260,18 +261,18 @@ export class QuorumNodeReconciler {
     const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
     const target = this.#target(node, pod);
     if (!pod || !target || !doorRuns(pod)) return undefined;
-    const ready = isTrue(node.status?.conditions as Condition[] | undefined, 'Ready') && podIsReady(pod);
+    const ready = isTrue(node.status?.conditions, 'Ready') && podIsReady(pod);
     const oldest = maxAgeMs ?? (ready ? POLL_MS.ready : POLL_MS.notReady);
     return this.#doors.read(`${namespace}/${name}`, pod.metadata.uid!, target, oldest);
   }
 
-  #target(node: QuorumNode, pod: KubeObject | undefined): DoorTarget | undefined {
+  #target(node: QuorumNode, pod: Pod | undefined): DoorTarget | undefined {
     const { name, namespace } = node.metadata;
     const authority = this.#deps.informers
       .of(CONFIGMAPS)
       .get({ namespace: namespace!, name: objectNames.organizationCa });
-    const caBundle: unknown = authority?.data?.['ca.crt'];
-    const address: unknown = pod?.status?.podIP;
+    const caBundle = authority?.data?.['ca.crt'];
+    const address = pod?.status?.podIP;
     if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
@@ -294,7 +295,7 @@ export class QuorumNodeReconciler {
     rejections: Rejections,
   ): Promise<void> {
     const { node } = observation;
-    const before = getCondition(node.status?.conditions as Condition[] | undefined, 'Ready');
+    const before = getCondition(node.status?.conditions, 'Ready');
     const next = status(observation, result, this.#deps.now(), decision, serves, rejections.first !== undefined);
     // The next reconcile reads the state of a vote from the reason of Ready, so a rejection must not replace that reason.
     const isVoting = result !== serves && result.kind === 'progressing';
@@ -307,7 +308,7 @@ export class QuorumNodeReconciler {
       this.#deps.events.event(node, { type, reason, message: result.message });
     }
     const told = integrityConditions(observation.integrity ?? {});
-    for (const { reason, message } of integrityNews(node.status?.conditions as Condition[] | undefined, told)) {
+    for (const { reason, message } of integrityNews(node.status?.conditions, told)) {
       this.#deps.events.event(node, { type: 'Warning', reason, message, action: 'Observe' });
     }
     if (decision.kind === 'restart') {
@@ -348,7 +349,7 @@ export class QuorumNodeReconciler {
   }
 }
 
-function doorRuns(pod: KubeObject): boolean {
-  const statuses = (pod.status?.initContainerStatuses ?? []) as { name: string; state?: { running?: object } }[];
+function doorRuns(pod: Pod): boolean {
+  const statuses = pod.status?.initContainerStatuses ?? [];
   return statuses.some((container) => container.name === 'door' && container.state?.running !== undefined);
 }

@@ -1,6 +1,5 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
@@ -36,7 +35,7 @@ export function seatGoal(
   const { node, door } = observation;
   const seated = door?.status?.isValidator;
   if (seated === undefined || !node.status?.address) return undefined;
-  const before = getCondition(node.status.conditions as Condition[] | undefined, 'Ready')?.reason;
+  const before = getCondition(node.status.conditions, 'Ready')?.reason;
   const underWay = UNDER_WAY.includes(before ?? '');
   const declared = isDeclaredValidator(observation) && node.spec.role === 'Validator';
   if (declared && (!seated || underWay)) return 'in';
@@ -88,7 +87,7 @@ export class Seat {
     const subject = node.status?.address;
     if (!goal || !subject) return undefined;
     const { informers, doors } = this.#deps;
-    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    const nodes = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
     const voters = votingNodes(informers, nodes);
     const { name, annotations } = node.metadata;
     const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;

@@ -1,5 +1,6 @@
 import type { QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import {
   NOW,
@@ -21,7 +22,7 @@ const none: Rollout = { kind: 'none' };
 const judge = (observation: NodeObservation, rollout: Rollout = none) =>
   verdict(observation, decide(observation), rollout);
 const tell = (observation: NodeObservation) => status(observation, judge(observation), NOW);
-const condition = (of: QuorumNodeStatus, type: string) => getCondition(of.conditions as Condition[], type);
+const condition = (of: QuorumNodeStatus, type: string) => getCondition(of.conditions, type);
 const waiting = (reason: string) => ({ state: { waiting: { reason } } });
 const lost = { ...waiting('CrashLoopBackOff'), lastState: { terminated: { exitCode: 112 } } };
 const starting = (change: Partial<NodeObservation>) => observe({ statefulSet: statefulSet('one'), ...change });
@@ -220,7 +221,7 @@ describe('a crash loop', () => {
     };
     const live = pod({ ready: false, ...(name === 'geth' && { geth: crashed }) });
     const done = { name: 'data-copy', restartCount: 2, state: { terminated: { exitCode: 0 } } };
-    live.status.initContainerStatuses = name === 'geth' ? [done] : [done, crashed];
+    live.status!.initContainerStatuses = partial<ContainerStatus[]>(name === 'geth' ? [done] : [done, crashed]);
     return observeServing({ pod: live, door });
   }
 
@@ -256,7 +257,7 @@ describe('a crash loop', () => {
   it('is not reported once the container responds or the pod has been ready since', () => {
     expect(judge(crashing('door', running)).reason).toBe('NodeUnreachable');
     const later = crashing('geth', running);
-    later.pod!.status.conditions[0].lastTransitionTime = '2026-03-01T13:00:00Z';
+    later.pod!.status!.conditions![0]!.lastTransitionTime = '2026-03-01T13:00:00Z';
     expect(judge(later).reason).toBe('NodeUnreachable');
   });
 });

@@ -1,6 +1,5 @@
 import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import { enodeUrl } from '@quorum-operator/common/ethereum/node-key.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
@@ -34,7 +33,7 @@ export const SUSPENDED: Verdict = {
 
 /** Builds the status of a suspended node: the previous fields, and Ready=False with reason Suspended. */
 export function suspendedStatus(node: QuorumNode, now: Date): QuorumNodeStatus {
-  const previous = { ...node.status, conditions: (node.status?.conditions ?? []) as Condition[] };
+  const previous = { ...node.status, conditions: node.status?.conditions ?? [] };
   return { ...node.status, ...readyFrom(previous, SUSPENDED, node.metadata.generation ?? 0, now) };
 }
 
@@ -188,10 +187,10 @@ export function status(
   const { node, identity, peerService, door, pod } = observation;
   const generation = node.metadata.generation ?? 0;
   const previous = node.status;
-  const address = peerService?.spec?.clusterIP as string | undefined;
+  const address = peerService?.spec?.clusterIP;
   const external = externalEndpoint(observation);
   const seen = door?.status?.reachable ? door.status : undefined;
-  let conditions = (previous?.conditions ?? []) as Condition[];
+  let conditions = previous?.conditions ?? [];
   for (const condition of [
     ...domainConditions(observation),
     ...integrityConditions(observation.integrity ?? {}),
@@ -263,7 +262,7 @@ function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStat
   const previous = node.status?.lastBlock;
   const seen = door?.status;
   if (seen?.blockNumber === undefined || seen.blockTime === undefined) return previous;
-  const wasReady = isTrue(node.status?.conditions as Condition[] | undefined, 'Ready');
+  const wasReady = isTrue(node.status?.conditions, 'Ready');
   const age = previous ? seen.blockTime - Date.parse(previous.time) / 1000 : Number.POSITIVE_INFINITY;
   if (previous && isFresh(observation) && ready === wasReady && age < LAST_BLOCK_SECONDS && age >= 0) return previous;
   return { number: seen.blockNumber, time: new Date(seen.blockTime * 1000).toISOString().replace('.000Z', 'Z') };
@@ -320,7 +319,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
     const tessera = observation.tessera;
     add(
       'TesseraReachable',
-      tessera ? isTrue(tessera.status?.conditions as Condition[] | undefined, 'Ready') : false,
+      tessera ? isTrue(tessera.status?.conditions, 'Ready') : false,
       [reasons.Reachable, `TesseraNode ${tessera?.metadata.name} is Ready.`],
       [
         tessera ? reasons.TesseraNotReady : reasons.TesseraNotFound,

@@ -1,6 +1,6 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type Condition, type Key, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { gethRuns } from '../../domain/rollout/others.ts';
 import { FOUND_MS } from '../../domain/rollout/paired-stops.ts';
@@ -76,7 +76,7 @@ export class TesseraHold {
 
   #isWritten({ node }: NodeObservation): boolean {
     const key = { ...keyOf(node), name: objectNames.peers(node.metadata.name) };
-    return this.#deps.informers.of<KubeObject>(CONFIGMAPS).get(key)?.data?.[HOLD_FILE] !== undefined;
+    return this.#deps.informers.of(CONFIGMAPS).get(key)?.data?.[HOLD_FILE] !== undefined;
   }
 
   #serves(tessera: TransactionManager): boolean {
@@ -91,9 +91,8 @@ function objectionToStop(observation: NodeObservation, [finding]: readonly Findi
   const paused = pausedBy(node, consortium?.spec.rollout?.paused ? consortium.metadata.name : undefined);
   if (paused !== undefined) return `${paused} is true`;
   if (finding) return `it reports ${finding.reason}`;
-  if (getCondition(node.status?.conditions as Condition[] | undefined, APPLIED)?.status === 'False')
-    return 'the API server rejects changes to it';
-  const containers = (statefulSet?.spec?.template?.spec?.initContainers ?? []) as { command?: string[] }[];
+  if (getCondition(node.status?.conditions, APPLIED)?.status === 'False') return 'the API server rejects changes to it';
+  const containers = statefulSet?.spec?.template?.spec?.initContainers ?? [];
   const waits = containers.some(({ command }) => command?.some((part) => part.includes(WAIT_FOR_TESSERA)));
   return waits ? undefined : 'it has yet to be upgraded to this release of the operator';
 }

@@ -1,5 +1,7 @@
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Secret, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, it } from 'vitest';
 import { NOW, observe, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -23,7 +25,7 @@ const made = (manager: string, where = namespace, secretName = manager === 'new'
 function changing(template: string, running: string): NodeObservation {
   return observe({
     node: quorumNode({ role: 'Member', tesseraRef: { name: 'new' } }, { name: 'alpha-member' }),
-    statefulSet: { ...statefulSet('one'), spec: { template: { spec: made(template) } } },
+    statefulSet: partial<StatefulSet>({ ...statefulSet('one'), spec: { template: { spec: made(template) } } }),
     pod: { ...pod(), spec: made(running) },
   });
 }
@@ -43,7 +45,7 @@ it("ignores another organization's Tessera in the node's pod spec", () => {
 
 /** Fakes the Secrets of a namespace that has the named Tesseras. */
 async function secretsOf(...managers: string[]) {
-  const secrets = new Map<string, KubeObject>();
+  const secrets = new Map<string, Secret>();
   const authorities = new Map<string, string>();
   for (const name of ['organization', ...managers]) {
     const { certificatePem, keyPem } = await createAuthority({ commonName: name, now: NOW, days: 30 });
@@ -52,7 +54,7 @@ async function secretsOf(...managers: string[]) {
     secrets.set(secretName, { apiVersion: 'v1', kind: 'Secret', metadata: { name: secretName, namespace }, data });
     authorities.set(name, certificatePem);
   }
-  const keep = async (_: ResourceType, object: KubeObject) => {
+  const keep = async (_: ResourceType, object: Secret) => {
     secrets.set(object.metadata.name, object);
     return { object, changed: true, created: true };
   };
@@ -112,7 +114,7 @@ it.each([
 ])('names the certificate Secret so that no extra restart is needed %s', (_, template, running, name) => {
   const observation = {
     ...changing('new', 'new'),
-    statefulSet: template && { ...statefulSet('one'), spec: { template: { spec: template } } },
+    statefulSet: template && partial<StatefulSet>({ ...statefulSet('one'), spec: { template: { spec: template } } }),
     pod: running && { ...pod(), spec: running },
   };
   expect(certificateSecretOf({ name: 'new', namespace }, observation)).toBe(name);

@@ -1,10 +1,12 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { isSame, managerInPod, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
 import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
+
+type PodOrTemplate = { readonly spec?: PodSpec | undefined };
 
 /** Returns the name and Q2T URL of the node's TesseraNode. */
 export function transactionManagerOf(node: QuorumNode): { name: string; url: string } | undefined {
@@ -17,7 +19,7 @@ export function transactionManagerOf(node: QuorumNode): { name: string; url: str
  * the node would otherwise get a certificate that reads its payloads.
  */
 export function managerIn(
-  made: { readonly spec?: KubeObject['spec'] } | undefined,
+  made: PodOrTemplate | undefined,
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
 ): TransactionManager | undefined {
   const manager = managerInPod(made);
@@ -41,7 +43,7 @@ function distinct(managers: readonly (TransactionManager | undefined)[]): Transa
 }
 
 /** Returns the node's template and pod, where they exist. */
-function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): { spec?: KubeObject['spec'] }[] {
+function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodOrTemplate[] {
   return [statefulSet?.spec?.template, pod].filter((made) => made !== undefined);
 }
 
@@ -59,7 +61,7 @@ export function certificateSecretOf(manager: TransactionManager, observation: No
   return isFirst ? first : objectNames.ptmTls(node.metadata.name, shortHash(manager.namespace, manager.name));
 }
 
-function mounts(made: { readonly spec?: KubeObject['spec'] }, secretName: string): boolean {
-  const volumes = (made.spec?.volumes ?? []) as readonly { secret?: { secretName?: string } }[];
+function mounts(made: PodOrTemplate, secretName: string): boolean {
+  const volumes = made.spec?.volumes ?? [];
   return volumes.some(({ secret }) => secret?.secretName === secretName);
 }

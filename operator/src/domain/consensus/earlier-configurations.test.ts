@@ -1,15 +1,18 @@
 import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, it } from 'vitest';
 import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
 import { doorPlanOf } from '../../controllers/quorum-node/plan.ts';
 import { earlierConfigurations } from './earlier-configurations.ts';
 
-const configMaps = ['demo-genesis', 'demo-members', 'demo-genesis-b', 'demo-genesis-a'].map((name, day) => ({
-  apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { name, creationTimestamp: `2026-03-0${day + 1}T00:00:00Z` },
-  data: { 'genesis.json': name, configHash: 'hash' },
-}));
+const configMaps = ['demo-genesis', 'demo-members', 'demo-genesis-b', 'demo-genesis-a'].map(
+  (name, day): ConfigMap => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, creationTimestamp: `2026-03-0${day + 1}T00:00:00Z` },
+    data: { 'genesis.json': name, configHash: 'hash' },
+  }),
+);
 
 it.each([
   ['demo-genesis', []],

@@ -1,19 +1,19 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 
 /**
  * Lists the chain configurations that preceded `given`, as `<SHA-256>/<configHash>`. A signer's database is bound to
  * the configuration that it first ran with, and must still match after a transition.
  * @param configMaps the operator's ConfigMaps in the namespace
  */
-export function earlierConfigurations(consortium: string, given: string, configMaps: readonly KubeObject[]): string[] {
+export function earlierConfigurations(consortium: string, given: string, configMaps: readonly ConfigMap[]): string[] {
   const first = objectNames.genesis(consortium);
   if (given === first) return [];
   // Skip newer ConfigMaps. They exist briefly before nodes get them, and listing them would restart nodes twice.
   const until = configMaps.find(({ metadata }) => metadata.name === given)?.metadata.creationTimestamp ?? '';
-  const isEarlier = ({ metadata: { name, creationTimestamp = '' } }: KubeObject): boolean =>
+  const isEarlier = ({ metadata: { name, creationTimestamp = '' } }: ConfigMap): boolean =>
     name === first || (name !== given && name.startsWith(`${first}-`) && creationTimestamp <= until);
   return configMaps
     .filter(isEarlier)

@@ -1,5 +1,5 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { childLabels, selectorLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 
@@ -19,7 +19,7 @@ export interface PeerServiceOf {
  * every node. It depends only on these four names, so both write the same manifest. It has no owner, so the address
  * survives the node's deletion. Unready addresses are published, because a validator needs peers to become ready.
  */
-export function peerService(of: PeerServiceOf): KubeObject {
+export function peerService(of: PeerServiceOf): Service {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,9 +1,9 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { consortium } from '../../../test/consortium/testing.ts';
 import { decideClaims } from './claims.ts';
 
-function namespace(name: string, labels: Record<string, string>, deletionTimestamp?: string): [string, KubeObject] {
+function namespace(name: string, labels: Record<string, string>, deletionTimestamp?: string): [string, Namespace] {
   return [
     name,
     {

@@ -1,6 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { labels, segmentNamespace } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
 import { type Finding, reasons, stalled, waiting } from '../reasons/consortium.ts';
 
 type Organization = Consortium['spec']['organizations'][number];
@@ -41,7 +41,7 @@ export function hostedOrganizations(consortium: Consortium): Organization[] {
 export function decideClaims(
   consortium: Consortium,
   others: readonly Consortium[],
-  namespaces: ReadonlyMap<string, KubeObject>,
+  namespaces: ReadonlyMap<string, Namespace>,
 ): Claim[] {
   const claims = namespacesOf(consortium);
   const decided = claims.map((claim): Claim => {
@@ -103,7 +103,7 @@ function claimedByAnother(
   consortium: Consortium,
   claim: Named,
   others: readonly Consortium[],
-  namespace: KubeObject | undefined,
+  namespace: Namespace | undefined,
 ): Finding | undefined {
   const holder = namespace?.metadata.labels?.[labels.consortium];
   if (holder === consortium.metadata.name) return undefined;
@@ -126,7 +126,7 @@ function isOlder(a: Consortium, b: Consortium): boolean {
   return left === right ? a.metadata.name < b.metadata.name : left < right;
 }
 
-function notOurs(consortium: Consortium, claim: Named, namespace: KubeObject | undefined): Finding | undefined {
+function notOurs(consortium: Consortium, claim: Named, namespace: Namespace | undefined): Finding | undefined {
   if (!namespace) return undefined;
   const wanted = { [labels.consortium]: consortium.metadata.name, [labels.organization]: claim.organization.name };
   const held = namespace.metadata.labels ?? {};

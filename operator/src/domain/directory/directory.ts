@@ -1,6 +1,6 @@
 import { memoize } from '@quorum-operator/common/base/memoize.ts';
 import { canonicalJson, type Json } from '@quorum-operator/common/ethereum/genesis-json.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 
 /** A node's entry in the member directory. */
 export interface MemberNode {
@@ -102,9 +102,9 @@ function readDirectory(text: string): MemberDirectory {
  * Parses the first valid copy among the `<consortium>-members` ConfigMaps. The copies are identical, and the Consortium
  * controller rewrites a corrupted one.
  */
-export function storedDirectory(configMaps: readonly (KubeObject | undefined)[]): MemberDirectory | undefined {
+export function storedDirectory(configMaps: readonly (ConfigMap | undefined)[]): MemberDirectory | undefined {
   for (const configMap of configMaps) {
-    const text: unknown = configMap?.data?.[MEMBERS_KEY];
+    const text = configMap?.data?.[MEMBERS_KEY];
     if (typeof text !== 'string') continue;
     try {
       return parseDirectory(text);

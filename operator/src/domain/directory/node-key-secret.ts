@@ -1,7 +1,7 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { NodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../pki/secrets.ts';
 import { childLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
@@ -11,7 +11,7 @@ import type { Place } from '../workload/organization-labels.ts';
  * Builds Secret `<node>-nodekey`, the node's identity. It cannot be regenerated, so it is created once, never
  * overwritten and has no owner.
  */
-export function nodeKeySecret(place: Place & { readonly node: string }, key: NodeKey): KubeObject {
+export function nodeKeySecret(place: Place & { readonly node: string }, key: NodeKey): Secret {
   const { node, namespace, consortium, organization } = place;
   return manifest(
     {

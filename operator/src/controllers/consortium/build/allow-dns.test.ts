@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ClusterDns } from '../../../domain/workload/dns.ts';
 import { allowDns } from './allow-dns.ts';
 
-const egress = (dns: ClusterDns) => allowDns({ consortium: 'c', organization: 'o', namespace: 'n' }, dns).spec!.egress;
+const egress = (dns: ClusterDns) => allowDns({ consortium: 'c', organization: 'o', namespace: 'n' }, dns).spec.egress!;
 const port53 = [
   { port: 53, protocol: 'UDP' },
   { port: 53, protocol: 'TCP' },
@@ -14,11 +14,8 @@ test.each([
   ['IPv6', ['fd00:10::a'], ['fd00:10::a/128']],
   ['loopback, scoped and malformed addresses', ['127.0.0.53', '::1', 'fe80::1%eth0', 'dns.example'], []],
 ])("allows the default DNS cache address and the pods' name servers: %s", (_, nameservers, cidrs) => {
-  const [rule] = egress({ nameservers });
-  expect(rule.to.flatMap((peer: { ipBlock?: { cidr: string } }) => peer.ipBlock?.cidr ?? [])).toEqual([
-    '169.254.20.10/32',
-    ...cidrs,
-  ]);
+  const rule = egress({ nameservers })[0]!;
+  expect(rule.to!.flatMap((peer) => peer.ipBlock?.cidr ?? [])).toEqual(['169.254.20.10/32', ...cidrs]);
   expect(rule.ports).toEqual(port53);
 });
 

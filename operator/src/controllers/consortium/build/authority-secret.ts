@@ -1,7 +1,7 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Authority } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
@@ -10,7 +10,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * Builds Secret `organization-ca`, which holds the organization's CA. It is created once, never overwritten and has no
  * owner. The key never leaves the namespace.
  */
-export function authoritySecret(place: Place, authority: Authority): KubeObject {
+export function authoritySecret(place: Place, authority: Authority): Secret {
   return manifest(
     {
       apiVersion: 'v1',

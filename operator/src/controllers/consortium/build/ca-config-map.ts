@@ -1,5 +1,5 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../../domain/pki/annotations.ts';
 import { bundle } from '../../../domain/pki/authority.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
@@ -16,7 +16,7 @@ export function caConfigMap(
   name: (typeof caConfigMaps)[number],
   pem: string,
   issuer?: IssuerRef,
-): KubeObject {
+): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
@@ -34,7 +34,7 @@ export function caConfigMap(
  * Builds ConfigMap `members-ca`.
  * @param members each organization's CA certificates, PEM
  */
-export function membersCaConfigMap(place: Place, members: ReadonlyMap<string, string>): KubeObject {
+export function membersCaConfigMap(place: Place, members: ReadonlyMap<string, string>): ConfigMap {
   const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));
   const annotations = { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) };

@@ -124,7 +124,7 @@ describe('the CA bundle', () => {
       validators: [{ organization: 'zulu', node: 'zulu-validator' }],
     };
     const configMap = of(observe(consortium(spec))).find(({ manifest }) => manifest.metadata.name === 'members-ca');
-    expect(configMap?.manifest.data['ca.crt']).toBe(fakePem('elsewhere') + fakePem('zulu'));
+    expect(configMap?.manifest).toMatchObject({ data: { 'ca.crt': fakePem('elsewhere') + fakePem('zulu') } });
   });
 });
 

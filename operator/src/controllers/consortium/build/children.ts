@@ -1,5 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { BuiltIn } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   LIMITRANGES,
@@ -9,7 +10,7 @@ import {
   ROLEBINDINGS,
   SERVICES,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { peerService } from '../../../domain/consensus/peer-service.ts';
 import type { Claim } from '../../../domain/directory/claims.ts';
 import { type MemberDirectory, sortDirectory } from '../../../domain/directory/directory.ts';
@@ -34,7 +35,7 @@ import { sccBinding } from './scc-binding.ts';
 /** A manifest and its resource type. */
 export interface Child {
   readonly type: ResourceType;
-  readonly manifest: KubeObject;
+  readonly manifest: BuiltIn;
 }
 
 /**

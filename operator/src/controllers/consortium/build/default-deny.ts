@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -8,7 +8,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * It has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
  * Policies, quota and limits therefore remain until the namespace is deleted or the user removes them.
  */
-export function defaultDeny(place: Place): KubeObject {
+export function defaultDeny(place: Place): NetworkPolicy {
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',

@@ -1,6 +1,6 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -8,7 +8,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * Builds ConfigMap `<consortium>-genesis`. Every block depends on it, so it is created once, immutable and has no
  * owner.
  */
-export function genesisConfigMap(place: Place, data: Record<string, string>): KubeObject {
+export function genesisConfigMap(place: Place, data: Record<string, string>): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

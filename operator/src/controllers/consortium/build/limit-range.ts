@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { LimitRange } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -6,7 +6,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * Builds the default container requests and memory limit, so that an unrelated pod cannot starve the nodes. There is no
  * default CPU limit: it would throttle containers that deliberately set only a request.
  */
-export function limitRange(place: Place): KubeObject {
+export function limitRange(place: Place): LimitRange {
   return manifest(
     {
       apiVersion: 'v1',

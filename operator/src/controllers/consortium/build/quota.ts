@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceQuota } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -6,7 +6,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * Builds the ResourceQuota that limits an organization's object counts, with room for dozens of nodes. CPU and memory
  * are left to the platform team, who can add a second ResourceQuota.
  */
-export function quota(place: Place): KubeObject {
+export function quota(place: Place): ResourceQuota {
   return manifest(
     {
       apiVersion: 'v1',

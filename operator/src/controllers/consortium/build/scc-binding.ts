@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
 
@@ -6,7 +6,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
 const SCC_CLUSTER_ROLE = 'quorum-operator-scc';
 
 /** On OpenShift, lets every pod of the namespace run with a fixed non-root uid. Pod Security `restricted` still applies. */
-export function sccBinding(place: Place): KubeObject {
+export function sccBinding(place: Place): RoleBinding {
   const apiGroup = 'rbac.authorization.k8s.io';
   return manifest(
     {

@@ -1,6 +1,6 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { ChainConfiguration } from '../../../domain/consensus/forks.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
@@ -14,7 +14,7 @@ export function configurationName(consortium: string, { sha256 }: Pick<ChainConf
  * Builds ConfigMap `<consortium>-genesis-<digest>`, the genesis with transitions. It is immutable and kept as a record
  * of the configuration that nodes received.
  */
-export function configurationConfigMap(place: Place, configuration: ChainConfiguration): KubeObject {
+export function configurationConfigMap(place: Place, configuration: ChainConfiguration): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,6 +1,5 @@
 import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consortium, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
@@ -55,7 +54,7 @@ function network(
 
 function told(observation: Observation) {
   const status = statusOf(observation, decide(observation));
-  const { status: value, reason, message } = getCondition(status.conditions as Condition[], 'TransitionReady') ?? {};
+  const { status: value, reason, message } = getCondition(status.conditions, 'TransitionReady') ?? {};
   return { status, value, reason, message };
 }
 
@@ -86,14 +85,14 @@ describe('TransitionReady', () => {
     expect(reason).toBe('TransitionMissed');
     expect(message).toMatch(/demo-alpha\/alpha-validator\.$/);
     expect(status.transitions).toEqual([{ ...transition, passed: true }]);
-    expect(getCondition(status.conditions as Condition[], 'Ready')).toMatchObject({ status: 'False', reason });
+    expect(getCondition(status.conditions, 'Ready')).toMatchObject({ status: 'False', reason });
   });
 
   it('refuses a transition that is too soon and leaves the nodes on the genesis', () => {
     const { value, reason, status } = told(network(1990, () => 'old'));
     expect([value, reason]).toEqual(['False', 'TransitionRefused']);
     expect(status.chainConfiguration?.configMap).toBe('demo-genesis');
-    expect(getCondition(status.conditions as Condition[], 'Stalled')).toMatchObject({ status: 'True', reason });
+    expect(getCondition(status.conditions, 'Stalled')).toMatchObject({ status: 'True', reason });
   });
 
   it('stays refused while recreated nodes have not reported the chain height', () => {

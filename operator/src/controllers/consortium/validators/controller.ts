@@ -4,7 +4,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import {
@@ -50,8 +50,8 @@ interface Known {
  * Consortium's spec.
  */
 export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere): Controller {
-  const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
-  const nodes = deps.informers.of<KubeObject>(QUORUMNODES);
+  const consortiums = deps.informers.of(CONSORTIUMS);
+  const nodes = deps.informers.of(QUORUMNODES);
   nodes.addIndexer(BY_CONSORTIUM, ({ spec }) => [spec.consortiumRef.name]);
   return new Controller({
     name: 'validators',
@@ -69,7 +69,7 @@ export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere
   });
 }
 
-function goingFrom({ metadata, spec }: KubeObject): Key[] {
+function goingFrom({ metadata, spec }: QuorumNode): Key[] {
   return metadata.deletionTimestamp === undefined ? [] : [{ name: spec.consortiumRef.name }];
 }
 
@@ -106,7 +106,7 @@ export class VotesElsewhere {
   }
 
   /** Reads the validator set and takes one step towards the declared set. */
-  async look(consortium: Consortium & KubeObject, log: Logger): Promise<Outcome> {
+  async look(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { metadata, spec, status } = consortium;
     if (metadata.deletionTimestamp || spec.suspend) return this.forget(metadata.name);
     // Until the genesis is recorded, the declared validators may not belong to this chain.
@@ -150,7 +150,7 @@ export class VotesElsewhere {
   }
 
   async #conclude(
-    consortium: Consortium & KubeObject,
+    consortium: Consortium,
     directory: MemberDirectory,
     set: readonly string[] | undefined,
     results: readonly { question: Question; answer: Answer }[],
@@ -176,7 +176,7 @@ export class VotesElsewhere {
     return { kind: 'requeue', afterSeconds: findings.length > 0 ? LOOK_AGAIN.waiting : LOOK_AGAIN.agreed };
   }
 
-  #tellEnds(consortium: Consortium & KubeObject, voting: readonly Question[], set: readonly string[]): void {
+  #tellEnds(consortium: Consortium, voting: readonly Question[], set: readonly string[]): void {
     for (const { subject, goal } of voting) {
       if (set.includes(subject) !== (goal === 'in')) continue;
       const [reason, message] =
@@ -243,7 +243,7 @@ export class VotesElsewhere {
   }
 
   #nodes(consortium: string): QuorumNode[] {
-    return nodesOf(this.#deps.informers.of<KubeObject>(QUORUMNODES), consortium);
+    return nodesOf(this.#deps.informers.of(QUORUMNODES), consortium);
   }
 
   #directory(consortium: string): MemberDirectory | undefined {

@@ -3,7 +3,6 @@ import type { ConsensusMethod } from '@quorum-operator/common/contracts/status.t
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, EVENTS, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -52,12 +51,9 @@ let client: KubeClient;
 let operator: TestOperator;
 
 const condition = async () =>
-  getCondition(
-    (await client.get<KubeObject>(CONSORTIUMS, { name }))?.status?.conditions as Condition[],
-    VALIDATORS_AGREED,
-  );
+  getCondition((await client.get(CONSORTIUMS, { name }))?.status?.conditions, VALIDATORS_AGREED);
 const entry = async (): Promise<MemberNode | undefined> => {
-  const directory = storedDirectory([await client.get<KubeObject>(CONFIGMAPS, { namespace, name: `${name}-members` })]);
+  const directory = storedDirectory([await client.get(CONFIGMAPS, { namespace, name: `${name}-members` })]);
   return allNodes(directory!).find(({ publicKey }) => publicKey === remote.publicKey);
 };
 
@@ -72,12 +68,12 @@ beforeAll(async () => {
   await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory exists');
   await client.create(QUORUMNODES, testMember(name, 'QuorumNode', NODE, { role: 'Validator' }));
   const node = await eventually(async () => {
-    const found = await client.get<KubeObject>(QUORUMNODES, { namespace, name: NODE });
+    const found = await client.get(QUORUMNODES, { namespace, name: NODE });
     return found?.status?.address ? found : undefined;
   }, 'the QuorumNode has an address');
-  chain.set = [node.status.address, remote.address].sort();
+  chain.set = [node.status!.address!, remote.address].sort();
   const statefulSet = await eventually(
-    () => client.get<KubeObject>(STATEFULSETS, { namespace, name: NODE }),
+    () => client.get(STATEFULSETS, { namespace, name: NODE }),
     'the StatefulSet exists',
   );
   // No controller creates the default ServiceAccount here, and pods are rejected without it.
@@ -111,7 +107,7 @@ it('a remote validator removed from the spec stays a peer until it is confirmed 
   await eventually(async () => (await condition()) === undefined, 'the condition is removed', 20_000);
   await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is discarded', 20_000);
   await operator.deps.events.flush();
-  const { items } = await client.list<KubeObject>(EVENTS, { namespace: 'default' });
+  const { items } = await client.list(EVENTS, { namespace: 'default' });
   const told = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);
   expect(told).toEqual(expect.arrayContaining(['RemovalNeedsConfirmation', 'VotedOut']));
 });

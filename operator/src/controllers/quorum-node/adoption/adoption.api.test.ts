@@ -9,7 +9,6 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -34,14 +33,11 @@ const hash = 'ab'.repeat(32);
 let client: KubeClient;
 let operator: TestOperator;
 
-const node = (name: string) => client.get<KubeObject>(QUORUMNODES, { namespace, name });
-const condition = async (name: string, type: string) =>
-  getCondition((await node(name))?.status?.conditions as Condition[] | undefined, type);
-const statefulSet = (name: string) => client.get<KubeObject>(STATEFULSETS, { namespace, name });
+const node = (name: string) => client.get(QUORUMNODES, { namespace, name });
+const condition = async (name: string, type: string) => getCondition((await node(name))?.status?.conditions, type);
+const statefulSet = (name: string) => client.get(STATEFULSETS, { namespace, name });
 const jobs = async (name: string) =>
-  (await client.list<KubeObject>(JOBS, { namespace })).items.filter(({ metadata }) =>
-    metadata.name.startsWith(`${name}-adopt-`),
-  );
+  (await client.list(JOBS, { namespace })).items.filter(({ metadata }) => metadata.name.startsWith(`${name}-adopt-`));
 const reason = (name: string, wanted: string) =>
   eventually(
     async () => {
@@ -91,7 +87,7 @@ describe('a node that adopts chain data', () => {
     expect(await statefulSet('taken')).toBeUndefined();
     const [job] = await jobs('taken');
     const { containers, volumes } = job!.spec.template.spec;
-    const mount = (containers[0].volumeMounts as { name: string }[]).find(({ name }) => name === 'data');
+    const mount = containers[0]?.volumeMounts?.find(({ name }) => name === 'data');
     expect(mount).toEqual({ name: 'data', mountPath: '/adopt', readOnly: true, subPath: 'quorum/data' });
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
   });
@@ -109,15 +105,15 @@ describe('a node that adopts chain data', () => {
     await client.delete(PODS, { namespace, name: `${job!.metadata.name}-1` }, { gracePeriodSeconds: 0 });
     await client.delete(JOBS, { namespace, name: job!.metadata.name }, { propagationPolicy: 'Background' });
     await reason('taken', 'DataUnderProof');
-    const genesis = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: `${consortium}-genesis` });
-    const { config } = JSON.parse(genesis!.data['genesis.json']) as { config: object };
+    const genesis = await client.get(CONFIGMAPS, { namespace, name: `${consortium}-genesis` });
+    const { config } = JSON.parse(genesis!.data!['genesis.json']!) as { config: object };
     const lines = [`declared=${hash}`, `found=${hash}`, 'head=0000000000000010', 'state=read'];
     await report('taken', [...lines, `config=${JSON.stringify(config)}`]);
     const made = await eventually(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
     expect(made.spec.volumeClaimTemplates ?? []).toEqual([]);
     const { volumes, containers } = made.spec.template.spec;
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
-    const geth = (containers as { name: string; volumeMounts: object[] }[]).find(({ name }) => name === 'geth');
+    const geth = containers?.find(({ name }) => name === 'geth');
     expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });
     // The status is written after the StatefulSet is created.
     await eventually(async () => (await node('taken'))?.status?.adoption, 'the status records the adoption');
@@ -140,22 +136,20 @@ describe('a transition', () => {
     const name = await eventually(
       async () => {
         const { template } = (await statefulSet('taken'))!.spec;
-        const volume = (template.spec.volumes as { name: string; configMap?: { name: string } }[]).find(
-          (one) => one.name === 'genesis',
-        );
+        const volume = template.spec.volumes?.find((one) => one.name === 'genesis');
         return volume?.configMap?.name === `${consortium}-genesis` ? undefined : volume?.configMap?.name;
       },
       'the template has the new configuration',
       30_000,
     );
-    const stored = await client.get<KubeObject>(CONFIGMAPS, { namespace, name });
+    const stored = await client.get(CONFIGMAPS, { namespace, name });
     expect(stored?.immutable).toBe(true);
     expect(
-      (JSON.parse(stored!.data['genesis.json']) as { config: { transitions: object[] } }).config.transitions,
+      (JSON.parse(stored!.data!['genesis.json']!) as { config: { transitions: object[] } }).config.transitions,
     ).toEqual([{ block: 900_000, blockperiodseconds: 5, requesttimeoutseconds: 10, maxRequestTimeoutSeconds: 60 }]);
-    const { status } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!;
+    const { status } = (await client.get(CONSORTIUMS, { name: consortium }))!;
     expect(status?.chainConfiguration).toMatchObject({ configMap: name, missing: [`${namespace}/taken`] });
-    expect(getCondition(status?.conditions as Condition[], 'TransitionReady')).toMatchObject({
+    expect(getCondition(status?.conditions, 'TransitionReady')).toMatchObject({
       status: 'False',
       reason: 'TransitionUnconfirmed',
     });

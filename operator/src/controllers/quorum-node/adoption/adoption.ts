@@ -1,6 +1,6 @@
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { parseReport } from '../../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
@@ -48,7 +48,7 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
     await createJob(deps, observation, plan);
     return { kind: 'checking', message: `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.` };
   }
-  const pods = deps.informers.of<KubeObject>(PODS).list(namespace);
+  const pods = deps.informers.of(PODS).list(namespace);
   if (isStuckWithOldSettings(job, pods, podSettingsOf(observation))) {
     await deps.client.delete(JOBS, { namespace, name }, { uid: job.metadata.uid!, propagationPolicy: 'Background' });
   }
@@ -81,20 +81,18 @@ async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan:
 /** Returns the termination message of a finished pod of the Job, preferring one that parses as a report. */
 function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | undefined {
   const ended = deps.informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list(namespace)
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ kind, name }) => kind === 'Job' && name === job))
     .flatMap((pod) => {
-      const [status] = (pod.status?.containerStatuses ?? []) as { state?: { terminated?: { message?: string } } }[];
+      const [status] = pod.status?.containerStatuses ?? [];
       return status?.state?.terminated ? [status.state.terminated.message ?? ''] : [];
     });
   return ended.find((message) => parseReport(message) !== undefined) ?? ended.at(-1);
 }
 
-function unfinished(job: KubeObject, name: string, claimName: string, trouble: string | undefined): Adoption {
-  const failed = ((job.status?.conditions ?? []) as { type: string; status: string; message?: string }[]).find(
-    ({ type, status }) => type === 'Failed' && status === 'True',
-  );
+function unfinished(job: Job, name: string, claimName: string, trouble: string | undefined): Adoption {
+  const failed = (job.status?.conditions ?? []).find(({ type, status }) => type === 'Failed' && status === 'True');
   return failed
     ? {
         kind: 'refused',

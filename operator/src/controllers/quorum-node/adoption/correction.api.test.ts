@@ -6,9 +6,10 @@ import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, JOBS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
 import {
@@ -42,9 +43,9 @@ const large = genesis({ alloc: Object.fromEntries(accounts) });
 let client: KubeClient;
 let operator: TestOperator;
 
-const consortium = async () => (await client.get<KubeObject>(CONSORTIUMS, { name }))!;
-const child = (type: ResourceType, of: string) => client.get<KubeObject>(type, { namespace, name: of });
-const until = (read: () => Promise<KubeObject | undefined>, type: string, reason: string) =>
+const consortium = async () => (await client.get(CONSORTIUMS, { name }))!;
+const child = <T extends KubeObject>(type: ResourceType<T>, of: string) => client.get(type, { namespace, name: of });
+const until = (read: () => Promise<ResourceWithStatus | undefined>, type: string, reason: string) =>
   eventually(
     async () => {
       const condition = getCondition((await read())?.status?.conditions, type);
@@ -86,7 +87,7 @@ beforeAll(async () => {
     organizations: [{ name: 'alpha' }, { name: 'before', hosted: false, remote: { cidrs: ['192.0.2.0/24'] } }],
     validators: [{ organization: 'before', address: remote.address, enode }],
   };
-  await client.create(CONSORTIUMS, { ...testConsortium(name), spec });
+  await client.create<UntypedObject>(CONSORTIUMS, { ...testConsortium(name), spec });
   await until(consortium, 'GenesisReady', 'GenesisSourceNotFound');
   await client.create(CONFIGMAPS, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'source' } });
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
@@ -105,7 +106,7 @@ it("accepts corrections of an import's chain ID and algorithm, and reads a UTF-1
   await until(consortium, 'GenesisReady', 'ConsensusMismatch');
   await client.patch(CONSORTIUMS, { name }, { spec: { consensus: { algorithm: 'IBFT' } } });
   await recorded(text);
-  expect((await consortium()).status.genesis.consensus).toMatchObject([{ blockPeriodSeconds: 1 }]);
+  expect((await consortium()).status?.genesis?.consensus).toMatchObject([{ blockPeriodSeconds: 1 }]);
 });
 
 it('reports why a node key is invalid, and starts no node on a Fatal verdict', async () => {
@@ -126,7 +127,7 @@ it('reports why a node key is invalid, and starts no node on a Fatal verdict', a
   await reportData();
   await until(node, 'DataAdopted', 'DataAdopted');
   expect(await child(STATEFULSETS, 'taken')).toBeUndefined();
-  expect((await consortium()).status.genesis.inUse).toBeUndefined();
+  expect((await consortium()).status?.genesis?.inUse).toBeUndefined();
 }, 120_000);
 
 it('replaces the stored genesis on a correction and validates the data again', async () => {
@@ -134,7 +135,7 @@ it('replaces the stored genesis on a correction and validates the data again', a
   await setSource(Buffer.from(text));
   await recorded(text);
   await until(node, 'Ready', 'DataUnderProof');
-  expect((await node())?.status.adoption).toBeUndefined();
+  expect((await node())?.status?.adoption).toBeUndefined();
   await reportData();
   expect(await until(node, 'Ready', 'DataRefused')).toContain('txnSizeLimit');
 });
@@ -144,12 +145,14 @@ it('starts the refused node once a correct, compressed genesis is supplied', asy
   await recorded(large);
   await reportData();
   const { spec } = (await eventually(() => child(STATEFULSETS, 'taken'), 'the node starts', 45_000)).spec.template;
-  expect((await consortium()).status.genesis.inUse).toBe(true);
-  expect(spec.containers[0].args.join(' ')).toMatch(/nodekey-clean.* --networkid 10 .* --istanbul.blockperiod 1/);
+  expect((await consortium()).status?.genesis?.inUse).toBe(true);
+  expect(spec.containers[0]?.args?.join(' ')).toMatch(/nodekey-clean.* --networkid 10 .* --istanbul.blockperiod 1/);
   expect(JSON.stringify(spec.initContainers)).toContain('gunzip');
   expect(JSON.stringify((await client.list(JOBS, { namespace })).items)).toContain('genesis.json.gz');
   const peers = await child(CONFIGMAPS, 'taken-peers');
-  expect(peers?.data['static-nodes.json']).toContain(`${remote.publicKey}@192.0.2.10:30303?discport=0&raftport=50400`);
+  expect(peers?.data?.['static-nodes.json']).toContain(
+    `${remote.publicKey}@192.0.2.10:30303?discport=0&raftport=50400`,
+  );
 });
 
 it('reports but ignores a source change after the first start, and rejects changes to the spec', async () => {
@@ -167,6 +170,6 @@ it('reports but ignores a source change after the first start, and rejects chang
     );
   await setSource(gzipSync(large));
   await expect
-    .poll(async () => getCondition((await consortium()).status.conditions, 'GenesisSourceMatches'))
+    .poll(async () => getCondition((await consortium()).status?.conditions, 'GenesisSourceMatches'))
     .toBeUndefined();
 });

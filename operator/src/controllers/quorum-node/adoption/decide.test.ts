@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { quorumNode, statefulSet } from '../../../../test/quorum-node/testing.ts';
 import { parseReport } from '../../../domain/chain-data/report.ts';
@@ -149,7 +149,7 @@ describe('a chain data report', () => {
 
 it('does not count the StatefulSet of a deleted node with the same name as a start', () => {
   const node = quorumNode({});
-  const of = (uid?: string): KubeObject => {
+  const of = (uid?: string): StatefulSet => {
     const made = statefulSet('one');
     const ownerReferences = uid ? [{ apiVersion: 'v1', kind: 'QuorumNode', name: 'alpha-validator', uid }] : [];
     return { ...made, metadata: { ...made.metadata, ownerReferences } };

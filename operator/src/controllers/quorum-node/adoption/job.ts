@@ -1,5 +1,5 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { ADOPTION_SCRIPT, adoptionPaths } from '../../../domain/chain-data/script.ts';
 import { gethScript } from '../../../domain/workload/geth-script.ts';
 import { shortHash } from '../../../domain/workload/hash.ts';
@@ -39,7 +39,7 @@ function jobLabels(frame: NodeFrame): Record<string, string> {
 }
 
 /** Builds Job `<node>-adopt-<hash>`, which inspects the data through a read-only mount. */
-export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): KubeObject {
+export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
   const labels = jobLabels(frame);
   const { data, genesis, scratch, report } = adoptionPaths;
   return manifest(

@@ -1,10 +1,10 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { claimLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
 /** Builds the PVC of a signer's embedded database. It holds users, nonces and the audit log, so it has no owner. */
-export function databaseClaim(frame: NodeFrame, name: string): KubeObject {
+export function databaseClaim(frame: NodeFrame, name: string): PersistentVolumeClaim {
   return manifest(
     {
       apiVersion: 'v1',

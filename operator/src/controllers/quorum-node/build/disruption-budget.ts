@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
@@ -7,7 +7,7 @@ import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/work
  * when that is safe for the network.
  * @param open whether the node holds the lock for an eviction
  */
-export function disruptionBudget(frame: NodeFrame, open = false): KubeObject {
+export function disruptionBudget(frame: NodeFrame, open = false): PodDisruptionBudget {
   return manifest(
     {
       apiVersion: 'policy/v1',

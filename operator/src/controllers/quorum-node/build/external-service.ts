@@ -1,5 +1,5 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { type ServiceSettings, withSettings } from '../../../domain/workload/external-service.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
@@ -16,8 +16,8 @@ export function externalPeerService(
   type: 'LoadBalancer' | 'NodePort',
   remoteCidrs: readonly string[],
   settings?: ServiceSettings,
-  live?: KubeObject,
-): KubeObject {
+  live?: Service,
+): Service {
   const service = manifest(
     {
       apiVersion: 'v1',

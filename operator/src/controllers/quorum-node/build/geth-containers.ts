@@ -1,11 +1,11 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
 import { COMPRESSED_GENESIS_KEY } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import type { Container, EnvVar, ResourceRequirements, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { MANAGER_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
 import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
-import { containerResources, type Environment, type ResourceRequirements } from '../../../domain/workload/resources.ts';
+import { containerResources, type Environment } from '../../../domain/workload/resources.ts';
 import { containerSecurityContext } from '../../../domain/workload/security.ts';
-import type { VolumeMount } from '../../../domain/workload/sidecar.ts';
 import { type GethFlagOptions, gethFlags, gethPaths } from './geth-flags.ts';
 
 export interface GethPlan extends GethFlagOptions {
@@ -19,7 +19,7 @@ export interface GethPlan extends GethFlagOptions {
   readonly initializesOnce?: boolean | undefined;
 }
 
-const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount & { readonly subPath?: string } => ({
+const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount => ({
   name: 'data',
   mountPath: gethPaths.data,
   ...(dataFolder ? { subPath: dataFolder } : {}),
@@ -27,7 +27,7 @@ const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount & { rea
 const tmp: VolumeMount = { name: 'geth-tmp', mountPath: '/tmp' };
 
 /** Disables Tessera. Without the value `ignore`, geth would try to connect to whatever `PRIVATE_CONFIG` names. */
-const NO_TRANSACTION_MANAGER = [{ name: 'PRIVATE_CONFIG', value: 'ignore' }];
+const NO_TRANSACTION_MANAGER: readonly EnvVar[] = [{ name: 'PRIVATE_CONFIG', value: 'ignore' }];
 
 /**
  * Flags for a brief first run without peers, done after `geth init` on a volume without blocks. GoQuorum 24.4.1 sorts
@@ -83,7 +83,7 @@ export function genesisInit(
     | 'initializesOnce'
     | 'transactionManagerUrl'
   >,
-): Record<string, unknown> {
+): Container {
   const links = ['static-nodes.json', 'permissioned-nodes.json'].map(
     (file) => `ln -sfn ${gethPaths.peers}/${file} ${gethPaths.data}/${file}`,
   );
@@ -124,7 +124,7 @@ const ADOPTED = '/adopt';
  * Builds the init container that copies validated chain data once. It copies to a temporary directory and renames that,
  * so an interrupted copy starts over.
  */
-export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: string): Record<string, unknown> {
+export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: string): Container {
   const [target, partial] = [`${gethPaths.data}/geth/chaindata`, `${gethPaths.data}/geth/chaindata.partial`];
   const copy = [
     `rm -rf ${partial}`,
@@ -154,7 +154,7 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
  * connections. Checking the block age would restart every node when the network halts. Readiness is the gateway's
  * probe.
  */
-export function gethContainer(plan: GethPlan): Record<string, unknown> {
+export function gethContainer(plan: GethPlan): Container {
   const member = plan.transactionManagerUrl !== undefined;
   const clean = `umask 077 && tr -cd 0-9a-fA-F < ${gethPaths.nodekey}/nodekey > ${gethPaths.cleanNodekey}/nodekey`;
   return {

@@ -1,5 +1,5 @@
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { selectorLabels } from '../../../domain/workload/labels.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import {
@@ -42,7 +42,7 @@ export interface NodeAccess {
  * traffic and need no rule. It allows no access to the internet, the API server or other organizations' gateways.
  * Outside the cluster, peer traffic is limited to remote members' address ranges and enodes.
  */
-export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): KubeObject {
+export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): NetworkPolicy {
   const own = (component: string) =>
     podsHere({ [labels.component]: component, [labels.organization]: frame.organization });
   const managers = [

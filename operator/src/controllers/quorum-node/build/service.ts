@@ -1,5 +1,5 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
@@ -8,7 +8,7 @@ import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
  * Builds Service `<node>`, with the gateway port for applications and the ops port for monitoring. It includes unready
  * pods: while geth is down, the gateway forwards to the organization's other nodes.
  */
-export function doorService(frame: NodeFrame): KubeObject {
+export function doorService(frame: NodeFrame): Service {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,5 +1,11 @@
 import { objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type {
+  Container,
+  PodSpec,
+  ResourceRequirements,
+  StatefulSet,
+  Volume,
+} from '@quorum-operator/common/kube/manifests.ts';
 import { doorPaths } from '../../../domain/gateway/config.ts';
 import { moduleContainers } from '../../../domain/gateway/module-containers.ts';
 import {
@@ -17,7 +23,6 @@ import { MANAGER_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
 import { podAffinity } from '../../../domain/workload/affinity.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { claimLabels, frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
-import type { ResourceRequirements } from '../../../domain/workload/resources.ts';
 import { podDefaults } from '../../../domain/workload/security.ts';
 import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
 import { dataCopy, type GethPlan, genesisInit, gethContainer } from './geth-containers.ts';
@@ -79,7 +84,7 @@ const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
  * Builds StatefulSet `<node>`. It uses `OnDelete`, so its single pod is replaced only under the rollout lock. The claim
  * template is immutable, so a volume is resized on its PVC instead.
  */
-export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): KubeObject {
+export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
   return manifest(
     {
       apiVersion: 'apps/v1',
@@ -125,7 +130,7 @@ function annotations({ genesisSha256, transactionManagerTls }: PodPlan): Record<
   };
 }
 
-function podSpec(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
+function podSpec(frame: NodeFrame, plan: PodPlan): PodSpec {
   const geth = {
     ...plan,
     image: plan.images.geth,
@@ -148,7 +153,7 @@ function podSpec(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
   };
 }
 
-function door(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
+function door(frame: NodeFrame, plan: PodPlan): Container {
   return sidecarContainer({
     name: 'door',
     image: plan.images.sidecar,
@@ -173,7 +178,7 @@ function door(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
 }
 
 /** Lists the pod's volumes. The node key is mounted only in geth, and the PIN and token only in the gateway. */
-function volumes(frame: NodeFrame, plan: PodPlan): Record<string, unknown>[] {
+function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
   return [
     configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(frame.consortium)),
     configMap('peers', objectNames.peers(frame.name)),
@@ -194,14 +199,16 @@ function volumes(frame: NodeFrame, plan: PodPlan): Record<string, unknown>[] {
 }
 
 /** Builds the adopted volume: the node's data volume with InPlace, or the read-only source with Copy. */
-function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Record<string, unknown> {
+function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Volume {
   return mode === 'InPlace'
     ? { name: 'data', persistentVolumeClaim: { claimName } }
     : { name: 'adopt', persistentVolumeClaim: { claimName, readOnly: true } };
 }
 
+type ClaimTemplate = NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number];
+
 /** Builds the claim template. It is immutable, so it uses only labels that never change. */
-function dataClaim(frame: NodeFrame, plan: PodPlan): Record<string, unknown> {
+function dataClaim(frame: NodeFrame, plan: PodPlan): ClaimTemplate {
   return {
     metadata: { name: 'data', labels: claimLabels(frame) },
     spec: {

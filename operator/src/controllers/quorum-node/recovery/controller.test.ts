@@ -1,6 +1,8 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
@@ -42,7 +44,7 @@ let revisions: Record<string, string>;
 let newest: Record<string, string>;
 /** Whether a deleted pod is recreated immediately. */
 let comesBack: boolean;
-let lease: KubeObject | undefined;
+let lease: Lease | undefined;
 /** Offset of the operator's clock ahead of the nodes' clocks, in milliseconds. */
 let ahead: number;
 /** Latency of reading the Lease, in milliseconds. */
@@ -50,7 +52,7 @@ let leaseTakes: number;
 let nodeChanges: Record<string, { spec?: object; status?: object }>;
 let told: object;
 /** Extra nodes in a namespace that is not prepared. */
-let strays: KubeObject[];
+let strays: QuorumNode[];
 
 const status = (name: string, change: Partial<NodeStatus> = {}) =>
   nodeStatus({ blockTime: NOW.getTime() / 1000 - 600, peerIds: others(name), ...change });
@@ -95,10 +97,10 @@ const deps = {
       now += leaseTakes;
       return lease;
     },
-    create: async (_: ResourceType, object: KubeObject) => {
+    create: async (_: ResourceType, object: Lease) => {
       lease = object;
     },
-    patch: async (_: ResourceType, __: Key, { metadata, spec }: KubeObject) => {
+    patch: async (_: ResourceType, __: Key, { metadata, spec }: Lease) => {
       lease = { ...lease!, metadata: { ...lease!.metadata, ...metadata }, spec };
     },
   },
@@ -126,9 +128,9 @@ const deps = {
   },
 } as unknown as ControllerDeps;
 
-const consortium = (change: Record<string, unknown> = {}): Consortium & KubeObject => {
+const consortium = (change: Record<string, unknown> = {}): Consortium => {
   const demo = demoConsortium(change);
-  return { ...demo, status: { ...told, conditions } } as unknown as Consortium & KubeObject;
+  return { ...demo, status: { ...told, conditions } } as unknown as Consortium;
 };
 
 /** Reconciles every five simulated seconds for the given duration. */
@@ -207,7 +209,7 @@ describe('halt recovery', () => {
   });
 
   it('still restarts validators when another node is in an unprepared namespace', async () => {
-    strays = [quorumNode({}, { name: 'stray', namespace: 'a', uid: 'stray' }) as unknown as KubeObject];
+    strays = [quorumNode({}, { name: 'stray', namespace: 'a', uid: 'stray' })];
     comesBack = true;
     await watch(new Recovery(deps), 45);
     expect(progress()).toMatchObject({ reason: 'ChainHalted' });
@@ -339,7 +341,7 @@ describe('a validator stuck in a late round', () => {
     nodeChanges = { delta: { status: { rollout: { phase: 'Failed' } } } };
     await watch(recovery, 0);
     expect(deleted).toEqual(['alpha-validator-0']);
-    expect(lease.spec.holderIdentity).toBe('demo-delta/delta-validator');
+    expect(lease.spec?.holderIdentity).toBe('demo-delta/delta-validator');
   });
 
   it('gets two minutes to come back before the next validator is restarted', async () => {
@@ -358,7 +360,7 @@ describe('a validator stuck in a late round', () => {
   it('holds the rollout lock during its restart', async () => {
     await watch(new Recovery(deps), 45);
     expect(deleted).toEqual(['alpha-validator-0']);
-    expect(lease?.spec.holderIdentity).toBe('demo-alpha/alpha-validator');
+    expect(lease?.spec?.holderIdentity).toBe('demo-alpha/alpha-validator');
   });
 });
 

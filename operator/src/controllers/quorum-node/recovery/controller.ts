@@ -2,15 +2,9 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import {
-  type Condition,
-  type Key,
-  type KubeObject,
-  keyOf,
-  keyString,
-  parseKey,
-} from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
@@ -71,7 +65,7 @@ const AWAY_SECONDS = 120;
  * @param lock restart lock shared with rollouts
  */
 export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock): Controller {
-  const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
+  const consortiums = deps.informers.of(CONSORTIUMS);
   const recovery = new Recovery(deps, lock);
   return new Controller({
     name: 'recovery',
@@ -87,7 +81,7 @@ export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock):
   });
 }
 
-function consortiumKey({ spec }: KubeObject): Key[] {
+function consortiumKey({ spec }: QuorumNode): Key[] {
   return spec?.consortiumRef?.name ? [{ name: spec.consortiumRef.name }] : [];
 }
 
@@ -107,14 +101,14 @@ export class Recovery {
     return { kind: 'done' };
   }
 
-  async look(consortium: Consortium & KubeObject, log: Logger): Promise<Outcome> {
+  async look(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { name } = consortium.metadata;
     if (consortium.metadata.deletionTimestamp || consortium.spec.suspend) return this.forget(name);
     // Without the timing of an imported genesis, an idle chain cannot be distinguished from a halted one.
     if (consortium.spec.genesis.import && !consortium.status?.genesis?.consensus) return this.forget(name);
-    const nodes = nodesOf(this.#deps.informers.of<KubeObject>(QUORUMNODES), name);
+    const nodes = nodesOf(this.#deps.informers.of(QUORUMNODES), name);
     const stale = nodes.some(({ status }) => {
-      const sealing = getCondition(status?.conditions as Condition[] | undefined, 'Sealing');
+      const sealing = getCondition(status?.conditions, 'Sealing');
       return sealing?.status === 'False' || (sealing?.status === 'Unknown' && this.#halts.has(name));
     });
     // Query no gateway while every node has recent blocks.
@@ -155,7 +149,7 @@ export class Recovery {
   }
 
   /** Queries every hosted node, and returns their states and the validator set that most of them report. */
-  async #watch(consortium: Consortium & KubeObject): Promise<{
+  async #watch(consortium: Consortium): Promise<{
     watched: WatchedValidator[];
     validators: string[];
     /** Highest block reported. */
@@ -165,7 +159,7 @@ export class Recovery {
     names: ReadonlyMap<string, string>;
   }> {
     const { informers, doors } = this.#deps;
-    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), consortium.metadata.name);
+    const nodes = nodesOf(informers.of(QUORUMNODES), consortium.metadata.name);
     const directory = this.#directory(consortium.metadata.name, nodes);
     const known = directory ? allNodes(directory) : [];
     const addresses = new Map(known.map(({ publicKey, address }) => [publicKey, address.toLowerCase()]));
@@ -213,19 +207,13 @@ export class Recovery {
     const configMaps = this.#deps.informers.of(CONFIGMAPS);
     const name = objectNames.members(consortium);
     const text = nodes
-      .map(({ metadata }): unknown => configMaps.get({ namespace: metadata.namespace!, name })?.data?.[MEMBERS_KEY])
+      .map(({ metadata }) => configMaps.get({ namespace: metadata.namespace!, name })?.data?.[MEMBERS_KEY])
       .find((one) => typeof one === 'string');
     return text === undefined ? undefined : parseDirectory(text);
   }
 
   /** @param isAway whether a validator from the last restart is still down */
-  async #act(
-    consortium: Consortium & KubeObject,
-    halt: Halt,
-    diagnosis: Diagnosis,
-    isAway: boolean,
-    log: Logger,
-  ): Promise<void> {
+  async #act(consortium: Consortium, halt: Halt, diagnosis: Diagnosis, isAway: boolean, log: Logger): Promise<void> {
     if (diagnosis.kind === 'disconnected') return this.#connect(consortium.metadata.name, log);
     if (diagnosis.kind !== 'no-agreement') return;
     const { step } = diagnosis;
@@ -261,7 +249,7 @@ export class Recovery {
   }
 
   /** Emits an event that explains why nothing is restarted, unless the reason is unchanged. */
-  #hinder(consortium: Consortium & KubeObject, halt: Halt, why: string): void {
+  #hinder(consortium: Consortium, halt: Halt, why: string): void {
     if (halt.hindrance === why) return;
     halt.hindrance = why;
     const message = `The chain has halted although a quorum is running, and ${why}`;
@@ -286,7 +274,7 @@ export class Recovery {
    * another holder, unless that node is gone, suspended or failed.
    * @returns whether the restart may proceed
    */
-  async #take({ metadata }: Consortium & KubeObject, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
+  async #take({ metadata }: Consortium, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
     const holder = await this.#lock.holder(metadata.name);
     const isOurs = holder?.node === halt.locked?.node && holder?.pod === halt.locked?.pod;
     if (holder && !isOurs) return this.#waitsForPerson(holder);
@@ -296,14 +284,14 @@ export class Recovery {
   }
 
   #waitsForPerson({ node }: Holder): boolean {
-    const found = this.#deps.informers.of<KubeObject>(QUORUMNODES).get(parseKey(node)) as QuorumNode | undefined;
+    const found = this.#deps.informers.of(QUORUMNODES).get(parseKey(node));
     return !found || found.spec.suspend === true || found.status?.rollout?.phase === 'Failed';
   }
 
   /** Adds every member as a peer on every node. geth then dials immediately instead of twice a minute. */
   async #connect(consortium: string, log: Logger): Promise<void> {
     const { informers, doors } = this.#deps;
-    const nodes = nodesOf(informers.of<KubeObject>(QUORUMNODES), consortium);
+    const nodes = nodesOf(informers.of(QUORUMNODES), consortium);
     const directory = this.#directory(consortium, nodes);
     const peers = directory ? allNodes(directory) : [];
     const calls = nodes.flatMap((node) => {
@@ -317,14 +305,14 @@ export class Recovery {
 
   /** Writes condition ChainProgressing, and emits an event when its reason changes. */
   async #tell(
-    consortium: Consortium & KubeObject,
+    consortium: Consortium,
     halt: Halt,
     diagnosis: Diagnosis,
     names: ReadonlyMap<string, string>,
   ): Promise<void> {
     const found = words(diagnosis, names);
     if (!found) return;
-    const conditions = consortium.status?.conditions as Condition[] | undefined;
+    const conditions = consortium.status?.conditions;
     const before = getCondition(conditions, PROGRESS_CONDITION);
     if (found.status === 'True' && before?.status !== 'False') return;
     const now = this.#deps.now().getTime();
@@ -339,7 +327,7 @@ export class Recovery {
     await this.#write(consortium, found);
   }
 
-  async #write(consortium: Consortium & KubeObject, { status, reason, message }: Found): Promise<void> {
+  async #write(consortium: Consortium, { status, reason, message }: Found): Promise<void> {
     const condition = {
       type: PROGRESS_CONDITION,
       status,
@@ -347,22 +335,18 @@ export class Recovery {
       message,
       observedGeneration: consortium.metadata.generation ?? 0,
     };
-    const conditions = setCondition(
-      consortium.status?.conditions as Condition[] | undefined,
-      condition,
-      this.#deps.now(),
-    );
+    const conditions = setCondition(consortium.status?.conditions, condition, this.#deps.now());
     await this.#deps.status.write(CONSORTIUMS, consortium, { ...consortium.status, conditions });
   }
 }
 
 function isToldHalted({ status }: Consortium): boolean {
-  return getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION)?.status === 'False';
+  return getCondition(status?.conditions, PROGRESS_CONDITION)?.status === 'False';
 }
 
 /** Whether restarts of all validators have failed. Read from the condition, so that it survives an operator restart. */
 function isExhausted({ status }: Consortium): boolean {
-  const condition = getCondition(status?.conditions as Condition[] | undefined, PROGRESS_CONDITION);
+  const condition = getCondition(status?.conditions, PROGRESS_CONDITION);
   return condition?.reason === haltReasons.HaltPersists;
 }
 
@@ -374,7 +358,7 @@ function heldBack(consortium: Consortium, node: QuorumNode): string | undefined 
 }
 
 /** Refuses a restart that would apply a newer template, on which another node may have failed. */
-function changesWithRestart(statefulSet: KubeObject | undefined, pod: KubeObject | undefined): string | undefined {
+function changesWithRestart(statefulSet: StatefulSet | undefined, pod: Pod | undefined): string | undefined {
   const same = statefulSet !== undefined && pod !== undefined && podRevision(statefulSet, pod) === 'current';
   return same ? undefined : 'a restart would apply a change that has not been rolled out to it yet';
 }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONTROLLERREVISIONS,
   PODS,
@@ -9,7 +10,7 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { FaultProxy, type SeenRequest } from '@quorum-operator/common/test/fault-proxy.ts';
@@ -45,8 +46,8 @@ let away = 0;
 let played = true;
 let kubelet: Promise<void>;
 
-const get = (type: typeof PODS, name: string) => client.get<KubeObject>(type, { namespace, name });
-const status = (type: typeof PODS, name: string, body: object) =>
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
+const status = (type: ResourceType, name: string, body: object) =>
   client.patch(type, { namespace, name }, { status: body }, { subresource: 'status' });
 const broken = () =>
   startOperator(
@@ -84,7 +85,7 @@ async function play(): Promise<void> {
 }
 
 /** Stores the template as a ControllerRevision, from which the operator reads a node's previous template. */
-async function remember(name: string, revision: string, { spec }: KubeObject): Promise<void> {
+async function remember(name: string, revision: string, { spec }: StatefulSet): Promise<void> {
   if (await client.get(CONTROLLERREVISIONS, { namespace, name: revision })) return;
   await client.create(CONTROLLERREVISIONS, {
     apiVersion: 'apps/v1',
@@ -95,13 +96,13 @@ async function remember(name: string, revision: string, { spec }: KubeObject): P
   });
 }
 
-async function makePod(name: string, statefulSet: KubeObject, updateRevision: string): Promise<void> {
+async function makePod(name: string, statefulSet: StatefulSet, updateRevision: string): Promise<void> {
   // Simulate the time that a real pod takes to be recreated.
   await sleep(300);
   const pod = podOf(statefulSet);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
   pod.spec.terminationGracePeriodSeconds = 0;
-  const { metadata } = await client.create<KubeObject>(PODS, pod);
+  const { metadata } = await client.create(PODS, pod);
   made.get(name)!.push(metadata.uid!);
   const started = { running: { startedAt: '2026-01-01T00:00:00Z' } };
   await status(PODS, `${name}-0`, {
@@ -128,11 +129,9 @@ async function complete(image: string, before: ReadonlyMap<string, number>): Pro
 async function isComplete(image: string): Promise<boolean> {
   for (const name of names) {
     const pod = await get(PODS, `${name}-0`);
-    const node = await client.get<KubeObject>(QUORUMNODES, { namespace, name });
-    const ready = getCondition(node?.status?.conditions as Condition[] | undefined, 'Ready');
-    const runs = (pod?.spec?.containers as { name: string; image: string }[] | undefined)?.find(
-      (one) => one.name === 'geth',
-    )?.image;
+    const node = await client.get(QUORUMNODES, { namespace, name });
+    const ready = getCondition(node?.status?.conditions, 'Ready');
+    const runs = pod?.spec?.containers?.find((one) => one.name === 'geth')?.image;
     if (runs !== image || ready?.reason !== 'Serving' || node?.status?.rollout?.phase !== 'Complete') return false;
   }
   return true;
@@ -161,8 +160,7 @@ beforeAll(async () => {
   }
   kubelet = play();
   const address = await eventually(
-    async () =>
-      (await client.get<KubeObject>(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
+    async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
     'the validator has an address',
   );
   doors.own = address.toLowerCase();

@@ -1,7 +1,8 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { gethStartedAt, nodesOf } from '../../../domain/rollout/others.ts';
@@ -21,7 +22,7 @@ export function otherNodes(
   node: QuorumNode,
   operator: NodeObservation['operator'],
 ): OtherNode[] {
-  const all = nodesOf(deps.informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+  const all = nodesOf(deps.informers.of(QUORUMNODES), node.spec.consortiumRef.name);
   const failed = new Set(all.map(({ status }) => status?.rollout?.failed?.images));
   return all
     .filter((other) => other.metadata.uid !== node.metadata.uid)
@@ -37,11 +38,11 @@ export function otherNodes(
 /** @param images the node's requested images, or undefined if a node has failed with them */
 function otherNode(
   node: QuorumNode,
-  pod: KubeObject | undefined,
-  statefulSet: KubeObject | undefined,
+  pod: Pod | undefined,
+  statefulSet: StatefulSet | undefined,
   images: string | undefined,
 ): OtherNode {
-  const conditions = node.status?.conditions as Condition[] | undefined;
+  const conditions = node.status?.conditions;
   const terminating = pod?.metadata.deletionTimestamp !== undefined;
   const ready = pod !== undefined && podIsReady(pod);
   const outdated = pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';

@@ -1,7 +1,7 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { PodSpec, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONTROLLERREVISIONS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { IMAGES_ANNOTATION, imagesWord } from '../build/stateful-set.ts';
@@ -19,17 +19,13 @@ export function imagesOf(observation: Asked): string {
 }
 
 /** Returns the images that a StatefulSet was built for, in the format of `imagesOf`. */
-export function imagesGiven(statefulSet: KubeObject | undefined): string {
+export function imagesGiven(statefulSet: StatefulSet | undefined): string {
   return statefulSet?.metadata.annotations?.[IMAGES_ANNOTATION] ?? imagesIn(statefulSet?.spec?.template?.spec);
 }
 
-export interface PodTemplate {
-  readonly spec: KubeObject['spec'];
-}
-
 /** Returns the images in a pod spec, in the format of `imagesOf`. */
-export function imagesIn(spec: KubeObject['spec']): string {
-  const all: { name: string; image?: string }[] = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
+export function imagesIn(spec: PodSpec | undefined): string {
+  const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
   return imagesWord({ geth: image('geth'), sidecar: image('door') });
 }
@@ -68,7 +64,7 @@ export async function rollBack(
   const template = await templateOf(deps.client, node, good);
   if (!template) return false;
   const { labels: held, ownerReferences } = statefulSet.metadata;
-  const manifest = {
+  const manifest: StatefulSet = {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: {
@@ -91,13 +87,13 @@ export async function templateOf(
   client: Pick<ControllerDeps['client'], 'list'>,
   { metadata }: QuorumNode,
   revision: string,
-): Promise<PodTemplate | undefined> {
+): Promise<PodTemplateSpec | undefined> {
   const revisions = await client.list(CONTROLLERREVISIONS, {
     namespace: metadata.namespace!,
     labelSelector: `${labels.instance}=${metadata.name}`,
   });
   const found = revisions.items.find(({ metadata: { name } }) => name === revision);
-  const template = (found?.data as { spec?: { template?: PodTemplate & { $patch?: string } } } | undefined)?.spec
+  const template = (found?.data as { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined)?.spec
     ?.template;
   if (!template) return undefined;
   const { $patch: _, ...rest } = template;

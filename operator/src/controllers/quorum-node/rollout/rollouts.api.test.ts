@@ -12,7 +12,7 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -43,14 +43,13 @@ const doors = new SealingDoors();
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string, where = namespace) =>
-  client.get<KubeObject>(type, { namespace: where, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string, where = namespace) =>
+  client.get(type, { namespace: where, name });
 const patch = (type: ResourceType, name: string, body: object) => client.patch(type, { namespace, name }, body);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
-const ready = async (name: string) =>
-  getCondition((await get(QUORUMNODES, name))?.status?.conditions as Condition[], 'Ready');
+const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
 const becomes = (name: string, reason: string) =>
   eventually(
     async () => {
@@ -60,7 +59,7 @@ const becomes = (name: string, reason: string) =>
     `${name} has reason ${reason}`,
     40_000,
   );
-const rolloutOf = async (name: string) => (await get(QUORUMNODES, name))?.status?.rollout as Record<string, unknown>;
+const rolloutOf = async (name: string) => (await get(QUORUMNODES, name))?.status?.rollout;
 
 const door = { name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: { running: {} } };
 const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
@@ -108,8 +107,7 @@ async function revision(name: string, updateRevision: string): Promise<void> {
 }
 
 /** Returns the geth image in the node's StatefulSet. */
-const imageOf = async (name: string) =>
-  (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0].image as string | undefined;
+const imageOf = async (name: string) => (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0]?.image;
 
 const askImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
 
@@ -141,7 +139,7 @@ beforeAll(async () => {
   }, 'both StatefulSets exist');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
-  doors.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address.toLowerCase();
+  doors.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address!.toLowerCase();
   for (const name of [VALIDATOR, MEMBER]) {
     await revision(name, `${name}-one`);
     await makePod(name, running, `${name}-one`);
@@ -227,7 +225,7 @@ describe('a rollout', () => {
   });
 
   it('waits for its turn when other validators run in another cluster', async () => {
-    const { organizations } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!.spec;
+    const { organizations } = (await client.get(CONSORTIUMS, { name: consortium }))!.spec;
     const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
     const elsewhere = { name: 'echo', hosted: false, remote: { enodes } };
     // Makes the recent blocks too old to belong to the current turn.
@@ -239,7 +237,7 @@ describe('a rollout', () => {
       'the validator reports waiting for its turn',
       30_000,
     );
-    expect((await rolloutOf(VALIDATOR)).message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
+    expect((await rolloutOf(VALIDATOR))?.message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
     doors.silent = '0xd';
     await eventually(
@@ -282,7 +280,7 @@ describe('a rollout', () => {
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
     await makePod(MEMBER, crashing, `${MEMBER}-bad`);
     expect((await becomes(MEMBER, 'RolloutFailed')).message).toContain('no:such');
-    const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions as Condition[];
+    const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions;
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} failed`),
@@ -308,7 +306,7 @@ describe('a rollout', () => {
     await eventually(
       async () => {
         const { template } = (await get(STATEFULSETS, MEMBER))!.spec;
-        return template.spec.containers[0].image === 'test.local/quorum:2';
+        return template.spec.containers[0]?.image === 'test.local/quorum:2';
       },
       'the StatefulSet has the previous template',
       30_000,

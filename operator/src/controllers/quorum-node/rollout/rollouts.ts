@@ -1,8 +1,9 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Pod, PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { NODES, PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
@@ -41,16 +42,7 @@ import { applyWorkload } from '../children.ts';
 import { isFresh } from '../health.ts';
 import { type KeptTemplate, type NodeObservation, waitsForTurn } from '../observation.ts';
 import { frameOf } from '../plan.ts';
-import {
-  imagesGiven,
-  imagesIn,
-  imagesOf,
-  isRolledBack,
-  type PodTemplate,
-  rollBack,
-  templateKey,
-  templateOf,
-} from './roll-back.ts';
+import { imagesGiven, imagesIn, imagesOf, isRolledBack, rollBack, templateKey, templateOf } from './roll-back.ts';
 import { standing } from './standing.ts';
 
 /** Time that a disruption budget stays open for an eviction, and stays closed if no eviction came. */
@@ -92,7 +84,7 @@ export class Rollouts {
   /** Failed template of each rolled-back node. Kept in memory because the cached status lags. */
   readonly #rolledBack = new Map<string, { readonly template: string; readonly message: string }>();
   /** Template with which each node last served, loaded on demand. */
-  readonly #good = new Map<string, { readonly revision: string; readonly template: PodTemplate }>();
+  readonly #good = new Map<string, { readonly revision: string; readonly template: PodTemplateSpec }>();
   /** Images just written to each node's StatefulSet. Kept until the cache shows them. */
   readonly #given = new Map<string, string>();
 
@@ -107,7 +99,7 @@ export class Rollouts {
   }
 
   /** Whether the pod may be evicted now. */
-  isOpen(id: string, pod: KubeObject | undefined): boolean {
+  isOpen(id: string, pod: Pod | undefined): boolean {
     return pod !== undefined && !pod.metadata.deletionTimestamp && this.#open.get(id)?.pod === pod.metadata.uid;
   }
 
@@ -443,7 +435,7 @@ export class Rollouts {
     const { node, others, consortium, door } = observation;
     const { informers, doors } = this.#deps;
     const halted = door?.status?.reachable === true && !isFresh(observation);
-    const all = nodesOf(informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    const all = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
     const own = all.filter(({ metadata }) => metadata.uid === node.metadata.uid);
     const targets = [...own, ...all.filter((other) => !own.includes(other))].flatMap(
       (other): DoorTarget | never[] => doorTarget(informers, other) ?? [],
@@ -493,7 +485,7 @@ export class Rollouts {
    */
   #replaceable(holder: Holder | undefined, observation: NodeObservation): Holder | undefined {
     if (!holder || holder.node === keyString(keyOf(observation.node))) return undefined;
-    const node = this.#deps.informers.of<KubeObject>(QUORUMNODES).get(parseKey(holder.node)) as QuorumNode | undefined;
+    const node = this.#deps.informers.of(QUORUMNODES).get(parseKey(holder.node));
     const failed = node?.status?.rollout?.failed !== undefined;
     const address = node?.status?.address?.toLowerCase() ?? '';
     const isNew = observation.door?.status?.validators?.includes(address) === false && !node?.status?.validator;

@@ -1,4 +1,5 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
@@ -16,7 +17,7 @@ const ended = (exitCode: number, reason?: string) => ({
 });
 
 describe("geth's last exit", () => {
-  it.each<[string, KubeObject, boolean, RegExp]>([
+  it.each<[string, Pod, boolean, RegExp]>([
     ['SIGTERM', pod({ deleting: true, geth: { state: ended(0) } }), true, /grace period/],
     ['an unrequested shutdown', pod({ geth: { lastState: ended(0) } }), true, /unresponsive/],
     ['the loss of Tessera', pod({ geth: { lastState: ended(112) } }), false, /code 112.*Tessera/],
@@ -42,7 +43,7 @@ describe('head verification after an unclean exit', () => {
   const hashes: Record<string, string | undefined> = {};
   let othersServe: boolean;
   let events: EventNote[];
-  let changed: (event: ChangeEvent) => void;
+  let changed: (event: ChangeEvent<Pod>) => void;
 
   /** Every node has a pod with an IP, and its gateway returns that node's hash for any block. */
   const deps = {
@@ -186,7 +187,7 @@ describe('head verification after an unclean exit', () => {
     const stops = new Stops(deps);
     const object = pod({ geth: { state: { running: {} } } });
     object.metadata.labels = { ...object.metadata.labels, [labels.component]: 'node', [labels.instance]: own };
-    changed({ type: 'deleted', object } as ChangeEvent);
+    changed({ type: 'deleted', object } as ChangeEvent<Pod>);
     const last = await stops.look(
       observeServing({ node: quorumNode({}, { name: own }), pod: undefined, door: undefined }),
     );

@@ -1,8 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
@@ -18,29 +19,19 @@ type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 const TRANSACTION_MANAGER_LOST = 112;
 const KILLED = 137;
 
-interface Terminated {
-  readonly exitCode: number;
-  readonly reason?: string;
-  readonly finishedAt?: string;
-}
+type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
-interface ContainerStatus {
-  readonly name: string;
-  readonly state?: { readonly terminated?: Terminated; readonly running?: { readonly startedAt?: string } };
-  readonly lastState?: { readonly terminated?: Terminated };
-}
-
-function geth({ status }: KubeObject): ContainerStatus | undefined {
-  return ((status?.containerStatuses ?? []) as ContainerStatus[]).find(({ name }) => name === 'geth');
+function geth({ status }: Pod): ContainerStatus | undefined {
+  return status?.containerStatuses?.find(({ name }) => name === 'geth');
 }
 
 /** Returns geth's start time in RFC 3339, or undefined while it is not running. */
-export function startedAt(pod: KubeObject): string | undefined {
+export function startedAt(pod: Pod): string | undefined {
   return geth(pod)?.state?.running?.startedAt;
 }
 
 /** Reads geth's last exit from the pod status. Returns undefined if it has never exited. */
-export function stopOf(pod: KubeObject): Stop | undefined {
+export function stopOf(pod: Pod): Stop | undefined {
   const { state, lastState } = geth(pod) ?? {};
   const ended = state?.terminated ?? lastState?.terminated;
   if (!ended?.finishedAt) return undefined;
@@ -50,7 +41,7 @@ export function stopOf(pod: KubeObject): Stop | undefined {
 }
 
 /** Returns geth's exit for a deleted pod. It counts as unclean if geth was last seen running. */
-export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
+export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
   const seen = stopOf(pod);
   if (!geth(pod)?.state?.running) return seen;
   const message =
@@ -61,7 +52,7 @@ export function stopOfGone(pod: KubeObject, now: Date): Stop | undefined {
 /**
  * Detects an exit that the operator missed: geth's start time differs from the status, and no exit was recorded since.
  */
-function stopUnseen({ status }: QuorumNode, pod: KubeObject, seen: Stop | undefined): Stop | undefined {
+function stopUnseen({ status }: QuorumNode, pod: Pod, seen: Stop | undefined): Stop | undefined {
   const [before, now] = [status?.startedAt, startedAt(pod)];
   if (before === undefined || now === undefined || before === now) return undefined;
   const known = [seen, status?.lastStop].some((stop) => stop && Date.parse(stop.time) >= Date.parse(before));
@@ -214,12 +205,12 @@ export class Stops {
     number: number,
   ): Promise<{ own: string | undefined; others: string[]; awaited: boolean }> {
     const { informers } = this.#deps;
-    const all = nodesOf(informers.of<KubeObject>(QUORUMNODES), node.spec.consortiumRef.name);
+    const all = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
     const hashOf = (one: QuorumNode) => this.#hash(doorTarget(informers, one), number);
     const others = all.filter(({ metadata }) => metadata.uid !== node.metadata.uid);
     const [own, ...theirs] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
     const awaited = others.some(({ metadata: { name, namespace } }) => {
-      const pod = informers.of<KubeObject>(PODS).get({ namespace: namespace!, name: podName(name) });
+      const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
       return pod !== undefined && podIsReady(pod);
     });
     return { own, others: theirs.filter((hash): hash is string => hash !== undefined), awaited };
