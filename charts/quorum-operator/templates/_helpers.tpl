@@ -1,4 +1,4 @@
-{{/* Names are fixed: the CRDs exist once a cluster, so the operator does, too. */}}
+{{/* Names are fixed: CRDs are cluster-wide, so a cluster has only one installation of the operator. */}}
 {{- define "quorum-operator.selector" -}}
 app.kubernetes.io/name: quorum-operator
 app.kubernetes.io/component: operator
@@ -11,19 +11,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- end }}
 
-{{/* The user name under which the API server knows the operator. */}}
+{{/* The operator's user name at the API server. */}}
 {{- define "quorum-operator.username" -}}
 system:serviceaccount:{{ .Release.Namespace }}:quorum-operator
 {{- end }}
 
-{{/* A list of strings as a CEL list literal. The schema keeps quotes out of what comes here. */}}
+{{/* A list of strings as a CEL list literal. values.schema.json forbids quotes in these strings. */}}
 {{- define "quorum-operator.celList" -}}
 [{{ range $i, $item := . }}{{ if $i }}, {{ end }}{{ $item | quote }}{{ end }}]
 {{- end }}
 
 {{/*
-CEL variables by which policies for organizations' namespaces know who asks. The API server's CEL has no clock: that the word for an emergency
-ends is the operator's work, which takes the annotations away (docs/security-model.md).
+CEL variables that identify the caller in the policies for organizations' namespaces. CEL has no clock, so the operator ends an
+expired emergency by removing its annotations (docs/security-model.md).
 */}}
 {{- define "quorum-operator.callers" -}}
 - name: operator

@@ -1,5 +1,5 @@
 /*
- * A stand-in for modules with faults: it passes every call to the module in WRAPPED_MODULE, except for the faults that FAULT lists.
+ * Stand-in for a faulty PKCS#11 module. It forwards every call to WRAPPED_MODULE, and injects the faults listed in FAULT.
  * Each C_Login adds a line to the file LOGIN_LOG.
  */
 #include <dlfcn.h>

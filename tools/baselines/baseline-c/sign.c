@@ -1,12 +1,12 @@
 /*
- * The measure that the signer is held against: signs 32-byte digests in a loop through a PKCS#11 module, with as many
- * threads as asked for and a session for each, and does nothing else. Prints one line of JSON:
+ * The baseline for the signer's benchmarks. It only signs 32-byte digests in a loop through a PKCS#11 module, with one
+ * session per thread. Prints one line of JSON:
  *   {"signatures":N,"cpuSeconds":S,"wallSeconds":S}
  *
  * usage: sign MODULE TOKEN_LABEL TOKEN_SERIAL PIN_FILE THREADS SIGNATURES
  *
- * No package is sure to have the PKCS#11 headers, so the few types needed are declared here (PKCS#11 2.40). The list of
- * functions is read by position: after the version (padded to a pointer) come the functions in the order of the standard.
+ * The PKCS#11 headers may not be installed, so the few types needed are declared here (PKCS#11 2.40). The function list
+ * is read by position: the version, padded to a pointer, is followed by the functions in the standard's order.
  */
 #include <dlfcn.h>
 #include <pthread.h>
@@ -24,12 +24,12 @@ typedef CK_ULONG CK_RV;
 typedef struct { void *create, *destroy, *lock, *unlock; CK_ULONG flags; void *reserved; } CK_C_INITIALIZE_ARGS;
 typedef struct { CK_ULONG type; void *value; CK_ULONG length; } CK_ATTRIBUTE;
 typedef struct { CK_ULONG mechanism; void *parameter; CK_ULONG length; } CK_MECHANISM;
-/* What comes after the serial number is not looked at; the room is larger than any CK_TOKEN_INFO. */
+/* Fields after the serial number are unused. The padding makes this larger than any CK_TOKEN_INFO. */
 typedef struct { CK_BYTE label[32], manufacturer[32], model[16], serial[16], rest[256]; } TOKEN_INFO;
 
 enum { CKF_OS_LOCKING_OK = 2, CKF_RW_SESSION = 2, CKF_SERIAL_SESSION = 4, CKU_USER = 1 };
 enum { CKA_CLASS = 0, CKA_KEY_TYPE = 0x100, CKO_PRIVATE_KEY = 3, CKK_EC = 3, CKM_ECDSA = 0x1041 };
-/* Places in CK_FUNCTION_LIST, C_Initialize being 0. */
+/* Indexes in CK_FUNCTION_LIST, where C_Initialize is 0. */
 enum {
   INITIALIZE = 0, GET_SLOT_LIST = 4, GET_TOKEN_INFO = 6, OPEN_SESSION = 12, LOGIN = 18,
   FIND_OBJECTS_INIT = 26, FIND_OBJECTS = 27, FIND_OBJECTS_FINAL = 28, SIGN_INIT = 42, SIGN = 43
@@ -82,7 +82,7 @@ static void *sign_in_a_loop(void *argument) {
   return NULL;
 }
 
-/* Labels and serials are padded with blanks; some modules take zeros. */
+/* Labels and serials are padded with spaces, or with zeros by some modules. */
 static int is(const CK_BYTE *padded, size_t size, const char *text) {
   size_t length = strlen(text);
   if (length > size || memcmp(padded, text, length) != 0) return 0;
@@ -157,5 +157,5 @@ int main(int argc, char **argv) {
   printf("{\"signatures\":%ld,\"cpuSeconds\":%.6f,\"wallSeconds\":%.6f}\n", per_thread * threads, cpu_seconds() - cpu,
          wall_seconds() - wall);
   fflush(stdout);
-  _exit(0); /* finalising is not what is measured */
+  _exit(0); /* C_Finalize is not part of the measurement */
 }

@@ -40,7 +40,7 @@ const (
 	managedBy       = "quorum-operator"
 	instanceLabel   = "app.kubernetes.io/instance"
 	componentLabel  = "quorum-operator.io/component"
-	concurrentNodes = 16 // as many as ours
+	concurrentNodes = 16 // the same as the operator's concurrency
 )
 
 var nodeKind = schema.GroupVersionKind{Group: "quorum-operator.io", Version: "v1alpha1", Kind: "QuorumNode"}
@@ -149,7 +149,7 @@ func run(templateFile string) error {
 	if err != nil {
 		return err
 	}
-	config.QPS = -1 // the client's own limit would be what is measured
+	config.QPS = -1 // otherwise the benchmark would measure the client's rate limit
 	ours := cache.ByObject{Label: labels.SelectorFromSet(labels.Set{managedByLabel: managedBy})}
 	children := []client.Object{
 		&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &corev1.Pod{}, &corev1.PersistentVolumeClaim{},

@@ -2,7 +2,7 @@
 -- line (`log`) is kept byte for byte, because its hash chain covers these bytes.
 local levels = {
   ["10"] = "debug", ["20"] = "debug", ["30"] = "info", ["40"] = "warn", ["50"] = "error", ["60"] = "fatal",
-  trce = "debug", dbug = "debug", eror = "error", crit = "fatal", -- as geth writes them
+  trce = "debug", dbug = "debug", eror = "error", crit = "fatal", -- geth's names
 }
 
 -- Converts "2026-01-31T12:00:00.000Z" to Unix seconds, or returns nil for another format. os.time is not used because

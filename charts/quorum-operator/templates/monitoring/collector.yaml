@@ -1,4 +1,4 @@
-{{- /* A configuration for the collector that the platform runs on each node; the chart runs none. Buffered on disk, at least once. */ -}}
+{{- /* Configuration for the platform's log collector; the chart does not run one. Delivery is at least once, with a disk buffer. */ -}}
 {{- $collector := (.Values.logging | default dict).collector | default dict }}
 {{- if $collector.kind }}
 {{- if and (has $collector.sink (list "loki" "elasticsearch")) (not $collector.endpoint) }}

@@ -1,4 +1,4 @@
-{{- /* Dashboards for Grafana, picked up by label. */ -}}
+{{- /* Grafana dashboards, discovered by label. */ -}}
 {{- $dashboards := (.Values.monitoring | default dict).dashboards | default dict }}
 {{- if $dashboards.enabled }}
 {{- range $path, $content := .Files.Glob "files/dashboards/*.json" }}

@@ -1,4 +1,4 @@
-{{- /* Rules for the intrusion detection that the platform runs on each node; the chart runs none. Tolerates values of an older release. */ -}}
+{{- /* Rules for the platform's Falco; the chart does not run Falco. The values may be absent after an upgrade from an older release. */ -}}
 {{- $rules := ((.Values.falco).rules) | default dict }}
 {{- if $rules.enabled }}
 apiVersion: v1

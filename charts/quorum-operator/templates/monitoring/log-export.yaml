@@ -1,4 +1,4 @@
-{{- /* Seals what the collector wrote and copies it to the place of backups. */ -}}
+{{- /* Signs checkpoints of the collector's files and copies the files to the backup volume. */ -}}
 {{- $export := (.Values.logging | default dict).export | default dict }}
 {{- if $export.enabled }}
 {{- range $name := list "logsClaim" "backupClaim" "keySecret" }}
@@ -34,7 +34,7 @@ spec:
       activeDeadlineSeconds: 3000
       template:
         metadata:
-          {{- /* The operator's own nodeSelector is left out: this pod runs where its volumes are. */}}
+          {{- /* The operator's own nodeSelector is omitted, because this pod must run where its volumes are. */}}
           {{- $pod := include "quorum-operator.pod" (dict "root" . "own" (pick .Values "tolerations" "imagePullSecrets") "selector" (dict "app.kubernetes.io/name" "quorum-log-export")) | fromJson }}
           {{- toYaml $pod.metadata | nindent 10 }}
         spec:

@@ -1,4 +1,4 @@
-{{- /* How Prometheus finds and reaches the ledger's pods, where it knows these kinds. */ -}}
+{{- /* Scrape configuration for the ledger pods and the operator, if the Prometheus Operator CRDs are installed. */ -}}
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- $monitors := $monitoring.monitors | default dict }}
 {{- if and $monitoring.namespace $monitors.enabled (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") }}

@@ -1,4 +1,4 @@
-{{- /* Alerts, from files/alerts.yaml, which is also a rule file for a Prometheus without its operator. */ -}}
+{{- /* Alerts from files/alerts.yaml, which also works as a plain Prometheus rule file. */ -}}
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- $rules := $monitoring.rules | default dict }}
 {{- if and $rules.enabled $monitoring.namespace (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") }}

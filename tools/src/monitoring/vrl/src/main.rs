@@ -1,5 +1,5 @@
-//! Compiles a program of the Vector Remap Language with the compiler that Vector itself has, and runs it over events.
-//! A tool of the tests. Argument: the program's file. Standard input: an event of JSON a line; standard output: what became of each.
+//! Test tool: compiles a Vector Remap Language program with Vector's own compiler, and runs it on events.
+//! Argument: the program's file. Reads one JSON event per line from stdin, and prints each result.
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read};
 
