@@ -59,16 +59,10 @@ test('InFlight forgets only users without requests', () => {
   expect(inFlight.count).toBe(3);
 });
 
-test('InFlight refuses when full and resolves idle() after the last leave()', async () => {
+test('InFlight refuses when full and admits again after a leave()', () => {
   const inFlight = new InFlight(1);
   expect(inFlight.enter()).toBe(true);
   expect(inFlight.enter()).toBe(false);
-  let idle = false;
-  const waited = inFlight.idle().then(() => {
-    idle = true;
-  });
-  expect(idle).toBe(false);
   inFlight.leave();
-  await waited;
   expect(inFlight.enter()).toBe(true);
 });

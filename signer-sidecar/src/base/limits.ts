@@ -69,7 +69,6 @@ export class InFlight {
   #count = 0;
   /** Slots per user. Entries at zero are kept for a while, because a Map that grows and shrinks leaves garbage. */
   readonly #held = new Map<string, number>();
-  #idle: (() => void)[] = [];
 
   constructor(limit: number) {
     this.limit = limit;
@@ -100,16 +99,9 @@ export class InFlight {
   leave(user?: string): void {
     if (user !== undefined) this.#held.set(user, this.#held.get(user)! - 1);
     this.#count -= 1;
-    if (this.#count > 0) return;
-    for (const resolve of this.#idle.splice(0)) resolve();
   }
 
   #forget(): void {
     for (const [user, held] of this.#held) if (held === 0) this.#held.delete(user);
-  }
-
-  /** Resolves when nothing is in flight. */
-  idle(): Promise<void> {
-    return this.#count === 0 ? Promise.resolve() : new Promise((resolve) => this.#idle.push(resolve));
   }
 }

@@ -11,13 +11,15 @@ import {
 } from 'graphene-pk11';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { makeTestToken, SOFTHSM_MODULE, type TestToken } from '../../../test/token/softhsm-fixture.ts';
-import { findPrivateKey, generateKey, listKeys, readAttribute } from './keys.ts';
+import { findPrivateKey, generateKey, listKeyIds, readAttribute, readKey } from './keys.ts';
 import { findSlot, login, openModule } from './module.ts';
 import { softHsmConfigFile, unpackSoftHsm } from './softhsm.ts';
 
 let token: TestToken;
 let module: Module;
 let session: Session;
+
+const listKeys = () => listKeyIds(session).flatMap((id) => readKey(session, { id }) ?? []);
 
 beforeAll(async () => {
   token = await makeTestToken();
@@ -52,7 +54,7 @@ it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
       { ...common, class: ObjectClass.PUBLIC_KEY, paramsEC, verify: true },
       { ...common, class: ObjectClass.PRIVATE_KEY, private: true, sensitive: true, extractable: false, ...uses },
     );
-    const told = new Map(listKeys(session).map((key) => [key.id, key.attributes.signOnly]));
+    const told = new Map(listKeys().map((key) => [key.id, key.attributes.signOnly]));
     for (const half of [publicKey, privateKey]) half.destroy();
     expect(told).toEqual(
       new Map([
@@ -64,13 +66,13 @@ it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
 );
 
 it('refuses to choose between two keys with the same id and label', () => {
-  const before = listKeys(session);
+  const before = listKeys();
   const id = Buffer.from('twice');
   for (const label of ['same', 'same']) generateKey(session, label, id);
   expect(() => findPrivateKey(session, id.toString('hex'), 'same')).toThrow(
     expect.objectContaining({ code: 'KEY_AMBIGUOUS' }),
   );
-  expect(listKeys(session)).toEqual(before);
+  expect(listKeys()).toEqual(before);
 });
 
 it.each([

@@ -196,11 +196,6 @@ export function listKeyIds(session: Session): string[] {
   return idsOf(findEc(session, ObjectClass.PUBLIC_KEY, {}).filter((object) => passes(object, onSecp256k1))).sort();
 }
 
-/** All secp256k1 key pairs of the token, including those of other programs, sorted by id. @throws HsmError */
-export function listKeys(session: Session): HsmKey[] {
-  return listKeyIds(session).flatMap((id) => readKey(session, { id }) ?? []);
-}
-
 /** CKA_EC_POINT is a DER OCTET STRING around the point; some tokens return the bare 65 bytes. */
 export function uncompressedPoint(point: Buffer): Buffer | undefined {
   if (point.length === 67 && point[0] === 0x04 && point[1] === 0x41 && point[2] === 0x04) return point.subarray(2);
