@@ -4,7 +4,7 @@ import { defaultTuning } from './tuning.ts';
 
 const hangs = vi.fn();
 const nothing = () => undefined;
-const watched = { asked: () => false, ping: nothing, hangs, stable: nothing, look: nothing, test: nothing };
+const watched = { expectsPong: () => false, ping: nothing, hangs, stable: nothing, rereadKeys: nothing, test: nothing };
 let liveness: Liveness;
 
 beforeEach(() => {

@@ -3,14 +3,14 @@ import type { HsmTuning } from './tuning.ts';
 /** Callbacks through which `Liveness` checks and replaces the HSM process. */
 interface Watched {
   /** Whether the process is expected to respond to pings. */
-  asked(): boolean;
+  expectsPong(): boolean;
   ping(): void;
   /** The process hangs and must be replaced. */
   hangs(why: string): void;
   /** The process has run long enough for earlier failures to be forgotten. */
   stable(): void;
   /** Rereads the token's keys. */
-  look(): void;
+  rereadKeys(): void;
   /** Makes a test signature after an idle period. */
   test(): void;
 }
@@ -76,14 +76,14 @@ export class Liveness {
 
   #look(): void {
     // Reread the keys first, because a changed key can fail the test signature.
-    this.#watched.look();
+    this.#watched.rereadKeys();
     if (performance.now() - this.#lastSigned >= this.#tuning.healthIntervalMs) this.#watched.test();
   }
 
   #ping(): void {
     // Run after the next socket poll, so that a pause of this process is not blamed on the HSM process.
     setImmediate(() => {
-      if (!this.#watched.asked()) return;
+      if (!this.#watched.expectsPong()) return;
       const now = performance.now();
       if (this.#pingSent === undefined) {
         this.#pingSent = now;

@@ -99,7 +99,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#keyTests = new KeyTests(this.#testKeyIds, testEntry, { sign: this.sign.bind(this), isHealthy }, log);
     this.#requests = new Requests(options.signTimeoutMs, (sentAt) => this.#liveness.timedOut(sentAt));
     this.#liveness = new Liveness(tuning, {
-      asked: () => this.#ready || this.#idle,
+      expectsPong: () => this.#ready || this.#idle,
       ping: () => this.#child?.channel.write(encodeControl({ type: 'ping' })),
       hangs: (why) => {
         if (!this.#logins.inProgress) this.#kill(why);
@@ -107,7 +107,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       stable: () => {
         this.#failures = 0;
       },
-      look: () => {
+      rereadKeys: () => {
         if (this.#ready) this.#child?.channel.write(encodeControl({ type: 'look-at-keys' }));
       },
       test: () => {

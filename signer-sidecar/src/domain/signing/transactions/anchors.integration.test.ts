@@ -135,7 +135,7 @@ test('an anchor exposes a truncated log and a rewritten checkpoint', async () =>
 test('anchors the last checkpoint on schedule, with an audit entry, once the account can sign', async () => {
   let open = false;
   const config = { anchor: { everySeconds: 3_600 } };
-  const { hsm, signer, ask } = await sidecar({ anchorLookMs: 20 }, config);
+  const { hsm, signer, ask } = await sidecar({ anchorPollMs: 20 }, config);
   hsm.ready = () => open;
   (hsm as { idle?: () => boolean }).idle = () => !open;
   await ask('personal_sign', ['0x68656c6c6f', hsm.account.address]);
@@ -170,7 +170,7 @@ test('a mined anchor is found on the chain and matches its checkpoint', async ()
   const upstream = new Upstream(evm.url);
   const own = new EmbeddedStore('memory://', log);
   try {
-    const parts = { store: own, chain: upstream, anchorLookMs: 20 };
+    const parts = { store: own, chain: upstream, anchorPollMs: 20 };
     const { hsm, signer, ask } = await sidecar(parts, { anchor: { everySeconds: 3_600 } });
     const { address } = hsm.account;
     await ask('personal_sign', ['0x68656c6c6f', address]);

@@ -75,7 +75,7 @@ export interface SignerParts {
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
   /** Interval of the check for a due anchor. */
-  anchorLookMs?: number;
+  anchorPollMs?: number;
   /** The key that signs audit checkpoints. Default: the first account's key. */
   checkpointKey?: CheckpointKey;
   onAudit?: AuditEvents;
@@ -196,12 +196,12 @@ export class Signer {
   }
 
   #anchorer(): Anchorer | undefined {
-    const { config, anchorLookMs } = this.#parts;
+    const { config, anchorPollMs } = this.#parts;
     if (config.anchor === undefined) return undefined;
     const { account: name, everySeconds } = config.anchor;
     const account = this.accounts.list().find((each) => name === undefined || each.name === name);
     if (account === undefined) return undefined;
-    return new Anchorer(this.context, { account, everySeconds, lookMs: anchorLookMs ?? ANCHOR_LOOK_MS });
+    return new Anchorer(this.context, { account, everySeconds, lookMs: anchorPollMs ?? ANCHOR_LOOK_MS });
   }
 
   #checkpointer(): Checkpointer {
