@@ -133,7 +133,7 @@ export class QuorumNodeReconciler {
     observation = {
       ...observation,
       evictable: this.#rollouts.isOpen(id, observation.pod),
-      kept: prepared ? await this.#rollouts.templateOfBefore(observation) : undefined,
+      kept: prepared ? await this.#rollouts.templates.previousTemplate(observation) : undefined,
       stopped: await this.#rollouts.stoppedForCopy(observation),
     };
     let findings = decide(observation);
@@ -214,7 +214,7 @@ export class QuorumNodeReconciler {
     const findings = decide(observation);
     const isBlocked = () =>
       rejections.interrupted ||
-      this.#rollouts.keepsTemplate(observation) ||
+      this.#rollouts.templates.keepsTemplate(observation) ||
       findings.some(
         (finding) => finding.blocks === 'template' || (finding.blocks === 'start' && !observation.statefulSet),
       );

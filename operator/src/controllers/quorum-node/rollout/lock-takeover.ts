@@ -1,0 +1,33 @@
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
+import { keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { Holder } from '../../../domain/rollout/consortium-lock.ts';
+import { podIsReady, podRevision } from '../../../domain/workload/pod.ts';
+import type { NodeObservation } from '../observation.ts';
+
+/**
+ * Returns the holder if its lock may be taken over: it is deleted, suspended with a ready pod, or failed and not in
+ * the validator set. A node that reverts to its previous template may also take over from a failed validator.
+ */
+export function replaceableHolder(
+  { informers }: Pick<ControllerDeps, 'informers'>,
+  holder: Holder | undefined,
+  observation: NodeObservation,
+): Holder | undefined {
+  if (!holder || holder.node === keyString(keyOf(observation.node))) return undefined;
+  const node = informers.of(QUORUMNODES).get(parseKey(holder.node));
+  const failed = node?.status?.rollout?.failed !== undefined;
+  const address = node?.status?.address?.toLowerCase() ?? '';
+  const isNew = observation.door?.status?.validators?.includes(address) === false && !node?.status?.validator;
+  const passes = failed && (node?.spec.role === 'Member' || isNew || isReverting(observation));
+  const pod = node && informers.of(PODS).get({ ...keyOf(node), name: `${node.metadata.name}-0` });
+  const untouched = node?.spec.suspend === true && pod !== undefined && podIsReady(pod);
+  return !node || passes || untouched ? holder : undefined;
+}
+
+/** Whether the pod has images that failed on another node, while its StatefulSet has already reverted. */
+export function isReverting({ kept, pod, statefulSet }: NodeObservation): boolean {
+  const failed = kept?.failed !== undefined;
+  return failed && pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';
+}

@@ -1,0 +1,103 @@
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ConsortiumLock, Holder } from '../../../domain/rollout/consortium-lock.ts';
+import { gethStartedAt } from '../../../domain/rollout/others.ts';
+import { turnSeconds } from '../../../domain/rollout/pace.ts';
+import { lacksManager } from '../../../domain/rollout/paired-stops.ts';
+import { type SuccessorInput, successor } from '../../../domain/rollout/rules.ts';
+import { proposalsIn, silenceCounts } from '../../../domain/rollout/seals.ts';
+import { managerOf } from '../../../domain/tessera/node-link.ts';
+import { podsOf } from '../../../domain/tessera/pod-state.ts';
+import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { podIsReady, podTrouble, readySince } from '../../../domain/workload/pod.ts';
+import { isFresh } from '../health.ts';
+import type { NodeObservation } from '../observation.ts';
+
+/** Block counts of a replacement pod that has no blocks yet. */
+const NOTHING_SINCE = { followed: 0, proposed: 0, silenceCounts: true };
+
+/** Pod errors that only a template change can fix. */
+const PERSISTENT_POD_ERROR = /BackOff|InvalidImageName|ErrImageNeverPull|ConfigError/;
+
+/** Evaluates whether the pod that replaced the stopped one serves, is still starting or has failed. */
+export async function evaluateReplacement(
+  deps: ControllerDeps,
+  lock: ConsortiumLock,
+  observation: NodeObservation,
+  pod: Pod,
+  holder: Holder,
+): Promise<ReturnType<typeof successor>> {
+  const { node } = observation;
+  const lacked = waitsForTessera(deps, observation);
+  // If geth exited because Tessera was down, the deadline counts from its next start.
+  const again = lacked ? gethStartedAt(pod)?.getTime() : undefined;
+  // A copy has no deadline, so the deadline counts from the creation of the next pod.
+  const stopped = holder.purpose === 'Copy' ? Date.parse(pod.metadata.creationTimestamp!) : holder.since.getTime();
+  const since = again ?? stopped;
+  const secondsSince = (time: number) => (deps.now().getTime() - time) / 1000;
+  const status = observation.door?.status;
+  const seated = status?.isValidator ?? node.spec.role === 'Validator';
+  const ready = podIsReady(pod);
+  const fresh = isFresh(observation);
+  return successor({
+    ready,
+    fresh,
+    seated,
+    seconds: secondsSince(since),
+    readySeconds: secondsSince(readySince(pod)?.getTime() ?? since),
+    trouble: persistentPodError(deps, observation),
+    lacksManager: lacked && again === undefined,
+    networkSeals: observation.others.some(({ serving }) => serving),
+    headVerified: (observation.lastStop ?? node.status?.lastStop)?.headVerified !== false,
+    ...(ready && fresh ? await blocksSince(deps, lock, observation, holder) : NOTHING_SINCE),
+    deadlineSeconds: deadlineOf(observation, holder),
+  });
+}
+
+/** Returns a pod error that will not resolve by itself. */
+export function persistentPodError(deps: ControllerDeps, observation: NodeObservation): string | undefined {
+  const trouble = podTrouble(observation.pod!);
+  if (trouble?.kind !== 'failing' || !PERSISTENT_POD_ERROR.test(trouble.message)) return undefined;
+  return trouble.container === 'geth' && waitsForTessera(deps, observation) ? undefined : trouble.message;
+}
+
+function waitsForTessera(deps: ControllerDeps, { node, pod, heldFor }: NodeObservation): boolean {
+  if (heldFor) return true;
+  const tessera = managerOf(node);
+  return tessera !== undefined && lacksManager(pod!, podsOf(deps, tessera));
+}
+
+/** Counts the blocks that the node has received and proposed since it came back. Earlier proposals do not count. */
+async function blocksSince(
+  deps: ControllerDeps,
+  lock: ConsortiumLock,
+  { node, door }: NodeObservation,
+  holder: Holder,
+): Promise<Pick<SuccessorInput, 'followed' | 'proposed' | 'silenceCounts'>> {
+  const head = door?.status?.blockNumber;
+  const target = doorTarget(deps.informers, node);
+  if (head === undefined || !target || !node.status?.address) return NOTHING_SINCE;
+  const { fromBlock } = holder;
+  if (fromBlock === undefined) {
+    await lock.countFrom(node.spec.consortiumRef.name, holder.node, head);
+    return NOTHING_SINCE;
+  }
+  const proposals = await proposalsIn(deps.doors, target, fromBlock + 1, head).catch(() => undefined);
+  const proposed = proposals?.[node.status.address.toLowerCase()] ?? 0;
+  const counts = proposed > 0 || (await silenceCounts(deps.doors, target).catch(() => true));
+  return { followed: head - fromBlock, proposed, silenceCounts: counts };
+}
+
+/**
+ * Returns the replacement pod's deadline in seconds. With slow blocks or many validators, a synced node may wait longer
+ * than the deadline for its turn to propose. It gets two turns, because a healthy node can miss one.
+ */
+function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: Holder): number {
+  const { progressDeadlineSeconds } = node.spec.rollout;
+  if (!consortium || fromBlock === undefined) return progressDeadlineSeconds;
+  return Math.max(
+    progressDeadlineSeconds,
+    2 * turnSeconds(consortium.spec.validators.length, timingInForce(consortium)),
+  );
+}
