@@ -29,14 +29,26 @@ export interface RestRoute<Body = unknown> {
   path: string;
   /** The scope that a token must have, e.g. `rpc://eth_sendTransaction` or `signer:admin`. */
   scope: string;
+  /** Relaxes the rule that a `signer:admin` route also requires an active administrator. */
+  administrator?: 'notRequired' | 'requiredIfAnyExists';
+  /** Set if the handler verifies a password, session, invitation code or PIN, and refuses disabled users itself. */
+  verifiesUser?: true;
   /** Absent if the route takes no body. */
   body?: z.ZodType<Body>;
-  /** One sentence for the OpenAPI document. */
-  summary: string;
-  /** The query parameters, and the successful responses by HTTP status, for the OpenAPI document. */
-  query?: z.ZodObject;
-  answers?: Record<number, { description: string; body?: z.ZodType }>;
   handle(request: RestRequest<Body>): Promise<RestAnswer>;
+
+  // The remaining fields are for the OpenAPI document. The router does not enforce them.
+  summary: string;
+  /** Follows the required scope in the operation's description. */
+  note?: string;
+  /** The alternatives that must accompany the access token. Defaults to `['none']`. */
+  credentials?: readonly ('session' | 'password' | 'none')[];
+  /** The `{name}` parts of the path. */
+  params?: z.ZodObject;
+  query?: z.ZodObject;
+  headers?: z.ZodObject;
+  /** The successful responses by HTTP status. */
+  answers?: Record<number, { description: string; body?: z.ZodType }>;
 }
 
 /** Type-checks a route against its body, then erases that type so that the router can hold all routes in one list. */
