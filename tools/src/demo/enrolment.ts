@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, imageOf } from './install.ts';
 import { jsonLines, removeJobs, runJobs } from './jobs.ts';
@@ -83,7 +84,9 @@ async function passwordsOf(
   if (missing.length > 0) {
     const metadata = { name, namespace: CLIENT_NAMESPACE };
     const text = JSON.stringify(Object.fromEntries(passwords));
-    await applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { passwords: text } }]);
+    await applyManifests(cluster, [
+      { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { passwords: text } } satisfies Secret,
+    ]);
   }
   return passwords;
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
@@ -135,7 +136,7 @@ export async function installChart(cluster: Cluster, values: readonly string[]):
 }
 
 /** A Namespace under Pod Security `restricted`. */
-export function namespace(name: string, labels: Record<string, string> = {}): object {
+export function namespace(name: string, labels: Record<string, string> = {}): Namespace {
   return {
     apiVersion: 'v1',
     kind: 'Namespace',

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { EnvVar, Job, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from './install.ts';
 
@@ -26,7 +27,7 @@ export interface JobResult {
 const CLIENT = { 'quorum-operator.io/client': 'true' };
 
 /** Builds a Job and its Secret. */
-export function jobManifests(job: ClientJob): object[] {
+export function jobManifests(job: ClientJob): [Secret, Job] {
   const metadata = { name: job.name, namespace: job.namespace, labels: { app: job.name, ...(job.labels ?? CLIENT) } };
   return [
     { apiVersion: 'v1', kind: 'Secret', metadata, stringData: job.files ?? {} },
@@ -59,7 +60,7 @@ export function jobManifests(job: ClientJob): object[] {
                 imagePullPolicy: 'IfNotPresent',
                 args: job.args,
                 ...(job.ready === false ? { readinessProbe: { exec: { command: ['/nonexistent'] } } } : {}),
-                env: Object.entries(job.env ?? {}).map(([name, value]) => ({ name, value })),
+                env: Object.entries(job.env ?? {}).map(([name, value]): EnvVar => ({ name, value })),
                 resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } },
                 securityContext: {
                   allowPrivilegeEscalation: false,
@@ -119,18 +120,13 @@ export async function runJobs(
   );
 }
 
-interface ClientPod {
-  metadata: { namespace: string; labels: { app: string } };
-  status: { phase: string; containerStatuses?: { state: { terminated?: { exitCode: number } } }[] };
-}
-
 /**
  * Whether the client succeeded, or undefined while it runs. The container status shows this seconds before the Job
  * does.
  */
-function outcome(job: ClientJob, { status }: ClientPod): boolean | undefined {
+function outcome(job: ClientJob, { status = {} }: Pod): boolean | undefined {
   if (status.phase === 'Succeeded' || status.phase === 'Failed') return status.phase === 'Succeeded';
-  const terminated = status.containerStatuses?.[0]?.state.terminated;
+  const terminated = status.containerStatuses?.[0]?.state?.terminated;
   // A never-Ready pod has borrowed labels, and can stay in a Service's endpoints until its phase changes.
   return terminated && job.ready !== false ? terminated.exitCode === 0 : undefined;
 }
@@ -150,10 +146,10 @@ async function allEnded(
     await sleep(250);
     await cluster.kubectl(['wait', ...own, exited, '--timeout=5s'], { allowFailure: true });
     const { stdout } = await cluster.kubectl(['get', ...own, '-o', 'json']);
-    const { items } = JSON.parse(stdout) as { items: ClientPod[] };
+    const { items } = JSON.parse(stdout) as { items: Pod[] };
     for (const job of jobs) {
       const pod = items.find(
-        ({ metadata }) => metadata.labels.app === job.name && metadata.namespace === job.namespace,
+        ({ metadata }) => metadata.labels?.app === job.name && metadata.namespace === job.namespace,
       );
       const succeeded = pod && outcome(job, pod);
       if (succeeded !== undefined) ended.set(job, succeeded);

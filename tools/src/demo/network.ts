@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
+import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { JWK } from 'jose';
 import { applyManifests, EXAMPLE, namespace } from './install.ts';
@@ -37,7 +39,7 @@ export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>
 }
 
 /** Builds the ConfigMap with the public keys of an organization's token issuer. */
-export function usersOf({ organization, jwks }: Issuer): object {
+export function usersOf({ organization, jwks }: Issuer): ConfigMap {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -66,22 +68,9 @@ export async function loginKey(cluster: Cluster, organization: string): Promise<
   const key = await createLoginKey();
   const metadata = { name, namespace: CLIENT_NAMESPACE };
   await applyManifests(cluster, [
-    { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { key: JSON.stringify(key) } },
+    { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { key: JSON.stringify(key) } } satisfies Secret,
   ]);
   return key;
-}
-
-interface Condition {
-  type: string;
-  status: string;
-  reason?: string;
-  message?: string;
-}
-
-interface Resource {
-  kind: string;
-  metadata: { name: string; namespace?: string };
-  status?: { conditions?: Condition[] };
 }
 
 interface Readiness {
@@ -93,7 +82,7 @@ interface Readiness {
 /** Lists all resources of the four kinds with their Ready condition. */
 export async function readiness(cluster: Cluster): Promise<Readiness[]> {
   const { stdout } = await cluster.kubectl(['get', KINDS, '--all-namespaces', '-o', 'json']);
-  const { items } = JSON.parse(stdout) as { items: Resource[] };
+  const { items } = JSON.parse(stdout) as { items: ResourceWithStatus[] };
   return items.map(({ kind, metadata, status }) => {
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
     return {

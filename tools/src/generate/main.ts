@@ -9,6 +9,7 @@ import {
   reportResourceDefinition,
 } from '@quorum-operator/common/api/crd.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { METHODS_PAGE } from '@quorum-operator/signer-sidecar/base/methods.ts';
 import { stringify } from 'yaml';
@@ -79,7 +80,7 @@ function argoConfigMap(): string {
   const keys = kindDefinitions.map(
     ({ resource }) => `resource.customizations.health.${resource.group}_${resource.kind}`,
   );
-  const manifest = {
+  const manifest: ConfigMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'argocd-cm', namespace: 'argocd', labels: { 'app.kubernetes.io/part-of': 'argocd' } },

@@ -38,8 +38,8 @@ export async function templateOf(client: KubeClient, { namespace, name }: NodeNa
       return items.map((object) => applied({ ...object, ...typeMeta(type) }));
     }),
   );
-  const node = await client.get<KubeObject>(QUORUMNODES, { namespace, name });
-  const { observedGeneration: _, ...status } = node!.status;
+  const node = await client.get(QUORUMNODES, { namespace, name });
+  const { observedGeneration: _, ...status } = node!.status!;
   const text = JSON.stringify({ children: lists.flat(), status })
     .replaceAll(node!.metadata.uid!, '__UID__')
     .replaceAll(namespace, '__NAMESPACE__')

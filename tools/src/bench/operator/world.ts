@@ -1,3 +1,5 @@
+import type { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import type { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -7,6 +9,7 @@ import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { until } from '@quorum-operator/common/test/programs/process.ts';
+import type { z } from 'zod';
 import { inParallel } from '../parallel.ts';
 import { AuditTail } from './audit-tail.ts';
 
@@ -96,7 +99,7 @@ function oneOfEachNamespace(nodes: readonly NodeName[]): NodeName[] {
   return [...new Map(nodes.map((node) => [node.namespace, node])).values()];
 }
 
-function consortium(name: string): KubeObject {
+function consortium(name: string): KubeObject & { spec: z.input<typeof consortiumSpec> } {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',
@@ -116,7 +119,12 @@ export async function createNodes({ client, nodes }: World): Promise<void> {
   await inParallel(nodes.length, 16, (index) => client.create(QUORUMNODES, quorumNode(nodes[index]!)));
 }
 
-export function quorumNode({ name, namespace, consortium: reference, organization }: NodeName): KubeObject {
+export function quorumNode({
+  name,
+  namespace,
+  consortium: reference,
+  organization,
+}: NodeName): KubeObject & { spec: z.input<typeof quorumNodeSpec> } {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'QuorumNode',

@@ -1,16 +1,34 @@
+import type {
+  BuiltIn,
+  ClusterRole,
+  Container,
+  Deployment,
+  PodSpec,
+  RbacRule,
+  RoleBinding,
+  ServicePort,
+  StorageClass,
+  Volume,
+  VolumeMount,
+} from '@quorum-operator/common/kube/manifests.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ClusterDns } from '@quorum-operator/common/test/programs/cluster.ts';
 import { NETWORK, PAUSE_IMAGE, PROVISIONER, STORAGE_CLASS } from './layout.ts';
+
+type ClusterRoleBinding = Omit<RoleBinding, 'kind'> & { kind: 'ClusterRoleBinding' };
+type Subject = NonNullable<RoleBinding['subjects']>[number];
+
+export interface DaemonSet extends KubeObject {
+  kind: 'DaemonSet';
+  spec: Pick<Deployment['spec'], 'selector' | 'template'>;
+  status?: { numberReady: number };
+}
 
 /** An object and the API path under which it is applied. */
 export interface Manifest {
   path: string;
-  object: { apiVersion: string; kind: string; metadata: { name: string; namespace?: string } } & Record<
-    string,
-    unknown
-  >;
+  object: BuiltIn | ClusterRole | ClusterRoleBinding | DaemonSet | StorageClass;
 }
-
-type Rule = { apiGroups: string[]; resources: string[]; verbs: string[] };
 
 const RBAC = 'rbac.authorization.k8s.io';
 
@@ -38,7 +56,7 @@ export function rightsManifests(dns: ClusterDns): Manifest[] {
   ];
 }
 
-function rights(name: string, subject: Record<string, string>, rules: Rule[]): Manifest[] {
+function rights(name: string, subject: Subject, rules: RbacRule[]): Manifest[] {
   return [
     {
       path: `/apis/${RBAC}/v1/clusterroles/${name}`,
@@ -68,7 +86,7 @@ export function storageManifests(): Manifest[] {
         metadata: {
           name: STORAGE_CLASS,
           annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
-        } as Manifest['object']['metadata'],
+        },
         provisioner: PROVISIONER,
         reclaimPolicy: 'Delete',
         volumeBindingMode: 'WaitForFirstConsumer',
@@ -95,7 +113,7 @@ export function dnsManifests(program: string, dns: ClusterDns): Manifest[] {
   const metadata = { name: 'coredns', namespace };
   const core = `/api/v1/namespaces/${namespace}`;
   const v1 = { apiVersion: 'v1', metadata };
-  const ports = [
+  const ports: ServicePort[] = [
     { name: 'dns', port: 53, targetPort: dns.port, protocol: 'UDP' },
     { name: 'dns-tcp', port: 53, targetPort: dns.port, protocol: 'TCP' },
   ];
@@ -124,7 +142,7 @@ export function dnsManifests(program: string, dns: ClusterDns): Manifest[] {
   ];
 }
 
-function corednsPod(program: string): object {
+function corednsPod(program: string): PodSpec {
   return {
     serviceAccountName: 'coredns',
     dnsPolicy: 'Default',
@@ -151,7 +169,7 @@ function corednsPod(program: string): object {
 export function networkPolicyManifests(program: string): Manifest[] {
   const metadata = { name: 'kube-network-policies', namespace: 'kube-system' };
   const labels = { 'k8s-app': 'kube-network-policies' };
-  const pod = {
+  const pod: PodSpec = {
     hostNetwork: true,
     serviceAccountName: 'kube-network-policies',
     priorityClassName: 'system-node-critical',
@@ -185,13 +203,13 @@ export function networkPolicyManifests(program: string): Manifest[] {
   ];
 }
 
-export const PROGRAM_MOUNT = { name: 'program', mountPath: '/program', readOnly: true };
+export const PROGRAM_MOUNT: VolumeMount = { name: 'program', mountPath: '/program', readOnly: true };
 
 /** Builds a container that runs a static binary mounted from the host, which saves building and loading an image. */
-export function hostProgram(name: string, args: string[]): object {
+export function hostProgram(name: string, args: string[]): Container {
   return { name, image: PAUSE_IMAGE, imagePullPolicy: 'Never', command: ['/program'], args };
 }
 
-export function programVolume(path: string): object {
+export function programVolume(path: string): Volume {
   return { name: 'program', hostPath: { path, type: 'File' } };
 }

@@ -1,7 +1,8 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { PersistentVolumeClaim, StorageClass } from '@quorum-operator/common/kube/manifests.ts';
 import type { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
-import { type Claim, isWanted, persistentVolume, type StorageClass, volumeName } from './volumes.ts';
+import { isWanted, persistentVolume, volumeName } from './volumes.ts';
 
 /** Location of a cluster's volumes. */
 export interface VolumePlace {
@@ -18,7 +19,7 @@ export interface VolumePlace {
  */
 export async function provision(
   rest: Rest,
-  claim: Claim,
+  claim: PersistentVolumeClaim,
   { volumes, node }: VolumePlace,
   fill?: (folder: string) => Promise<void>,
 ): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { PersistentVolume, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { type Rest, restOf } from '@quorum-operator/common/test/api-server/rest.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
@@ -8,7 +9,7 @@ import { type Log, snapshotCrds } from '@quorum-operator/common/test/programs/to
 import { PROVISIONER } from './layout.ts';
 import { provision, type VolumePlace } from './provision.ts';
 import { copyStill } from './still-copy.ts';
-import { type Claim, PROVISIONED_BY, volumeName } from './volumes.ts';
+import { PROVISIONED_BY, volumeName } from './volumes.ts';
 
 const API = '/apis/snapshot.storage.k8s.io/v1';
 const CLASS = 'local-snapshots';
@@ -16,17 +17,21 @@ const CLASS = 'local-snapshots';
 interface Snapshot {
   metadata: { name: string; namespace: string; uid: string; deletionTimestamp?: string };
   spec: { volumeSnapshotClassName?: string; source: { persistentVolumeClaimName?: string } };
-  status?: { readyToUse?: boolean };
+  status?: SnapshotStatus;
+}
+
+interface SnapshotStatus {
+  boundVolumeSnapshotContentName?: string;
+  creationTime?: string;
+  readyToUse?: boolean;
+  restoreSize?: string;
+  /** In a merge patch, null clears an earlier error. */
+  error?: { message: string } | null;
 }
 
 interface Content {
   metadata: { name: string };
   spec: { driver: string; deletionPolicy: string; volumeSnapshotRef: { uid: string } };
-}
-
-interface SourceVolume {
-  metadata: { name: string; annotations?: Record<string, string> };
-  spec: { capacity: { storage: string } };
 }
 
 /**
@@ -112,16 +117,18 @@ export class SnapshotDriver {
         throw error;
       });
     }
-    for (const claim of await this.#list<Claim>('/api/v1/persistentvolumeclaims'))
+    for (const claim of await this.#list<PersistentVolumeClaim>('/api/v1/persistentvolumeclaims'))
       await this.#restore(claim, snapshots);
   }
 
   async #take(snapshot: Snapshot): Promise<void> {
     const { name, namespace, uid } = snapshot.metadata;
     const source = snapshot.spec.source.persistentVolumeClaimName;
-    const claim = await this.#get<Claim>(`/api/v1/namespaces/${namespace}/persistentvolumeclaims/${source}`);
+    const claim = await this.#get<PersistentVolumeClaim>(
+      `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${source}`,
+    );
     if (!claim.spec.volumeName) throw new Error(`claim ${source} has no volume yet`);
-    const volume = await this.#get<SourceVolume>(`/api/v1/persistentvolumes/${claim.spec.volumeName}`);
+    const volume = await this.#get<PersistentVolume>(`/api/v1/persistentvolumes/${claim.spec.volumeName}`);
     if (volume.metadata.annotations?.[PROVISIONED_BY] !== PROVISIONER)
       throw new Error(`volume ${volume.metadata.name} belongs to another driver`);
     const { deletionPolicy } = await this.#get<{ deletionPolicy: string }>(`${API}/volumesnapshotclasses/${CLASS}`);
@@ -148,14 +155,14 @@ export class SnapshotDriver {
       boundVolumeSnapshotContentName: content,
       creationTime,
       readyToUse: true,
-      restoreSize: volume.spec.capacity.storage,
+      restoreSize: volume.spec.capacity?.storage,
       error: null,
     });
     this.#log(`snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - began)} ms`);
   }
 
   /** Provisions a claim whose data source is a snapshot, with a copy of that snapshot. */
-  async #restore(claim: Claim, snapshots: readonly Snapshot[]): Promise<void> {
+  async #restore(claim: PersistentVolumeClaim, snapshots: readonly Snapshot[]): Promise<void> {
     const { dataSource, volumeName: bound } = claim.spec;
     if (bound || dataSource?.kind !== 'VolumeSnapshot') return;
     const { namespace } = claim.metadata;
@@ -183,7 +190,7 @@ export class SnapshotDriver {
     await this.#rest.request('DELETE', `${API}/volumesnapshotcontents/${metadata.name}`);
   }
 
-  #tell({ metadata }: Snapshot, status: object): Promise<void> {
+  #tell({ metadata }: Snapshot, status: SnapshotStatus): Promise<void> {
     return this.#patchStatus(`${API}/namespaces/${metadata.namespace}/volumesnapshots/${metadata.name}`, status);
   }
 

@@ -1,13 +1,21 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
+import type { Deployment, KubeNode } from '@quorum-operator/common/kube/manifests.ts';
 import { kubeconfig } from '@quorum-operator/common/test/api-server/kubeconfig.ts';
 import { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
 import type { ClusterDns, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { ensurePrograms, type Log } from '@quorum-operator/common/test/programs/tools.ts';
-import { dnsManifests, type Manifest, networkPolicyManifests, rightsManifests, storageManifests } from './addons.ts';
+import {
+  type DaemonSet,
+  dnsManifests,
+  type Manifest,
+  networkPolicyManifests,
+  rightsManifests,
+  storageManifests,
+} from './addons.ts';
 import { hierarchies, makeCgroups } from './cgroups.ts';
 import { type Component, command, type NodeComponent, nodeCommand } from './components.ts';
 import { writeConfigs, writeNodeConfigs } from './configs.ts';
@@ -245,15 +253,17 @@ class Starter {
     const names = [this.#paths, ...this.#furtherPaths].map(({ node }) => node);
     for (const [at, name] of names.entries()) {
       await this.#all[at]!.wait('kubelet', 180_000, async () => {
-        const node = (await rest.request('GET', `/api/v1/nodes/${name}`)).json();
-        const conditions = (node.status?.conditions ?? []) as { type: string; status: string }[];
+        const node: KubeNode = (await rest.request('GET', `/api/v1/nodes/${name}`)).json();
+        const conditions = node.status?.conditions ?? [];
         return conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
       });
     }
     const apps = '/apis/apps/v1/namespaces';
     await this.#first.wait('kubelet', 180_000, async () => {
-      const agent = (await rest.request('GET', `${apps}/kube-system/daemonsets/kube-network-policies`)).json();
-      const coredns = (await rest.request('GET', `${apps}/${dns.namespace}/deployments/coredns`)).json();
+      const agent: DaemonSet = (
+        await rest.request('GET', `${apps}/kube-system/daemonsets/kube-network-policies`)
+      ).json();
+      const coredns: Deployment = (await rest.request('GET', `${apps}/${dns.namespace}/deployments/coredns`)).json();
       return agent.status?.numberReady === names.length && coredns.status?.readyReplicas === 1;
     });
   }

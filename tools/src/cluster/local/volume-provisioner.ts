@@ -1,7 +1,9 @@
 import { readFile, rm } from 'node:fs/promises';
+import type { PersistentVolume, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
+import type { KubeList, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { type Rest, restOf } from '@quorum-operator/common/test/api-server/rest.ts';
 import { provision } from './provision.ts';
-import { type Claim, reclaimable, type Volume } from './volumes.ts';
+import { reclaimable } from './volumes.ts';
 
 /**
  * Creates a volume for each claim of the local storage classes, and deletes it with the claim if the reclaim policy is
@@ -19,8 +21,8 @@ class Provisioner {
   }
 
   run(): void {
-    void this.#follow('/api/v1/persistentvolumeclaims', (claim: Claim) => this.#provision(claim));
-    void this.#follow('/api/v1/persistentvolumes', (volume: Volume) => this.#reclaim(volume));
+    void this.#follow('/api/v1/persistentvolumeclaims', (claim: PersistentVolumeClaim) => this.#provision(claim));
+    void this.#follow('/api/v1/persistentvolumes', (volume: PersistentVolume) => this.#reclaim(volume));
   }
 
   /**
@@ -28,13 +30,13 @@ class Provisioner {
    * the latest global revision, which an older etcd never reports, and ends the watch after three seconds. Any failure
    * restarts the list, because no further event would trigger a retry.
    */
-  async #follow<T>(path: string, handle: (object: T) => Promise<void>): Promise<never> {
+  async #follow<T extends KubeObject>(path: string, handle: (object: T) => Promise<void>): Promise<never> {
     for (;;) {
       const again = new AbortController();
       try {
         const list = await this.#rest.request('GET', path);
         if (list.status !== 200) throw new Error(`list: status ${list.status}`);
-        const { items, metadata } = list.json() as { items: T[]; metadata: { resourceVersion: string } };
+        const { items, metadata } = list.json() as KubeList<T>;
         for (const object of items) await handle(object);
         let queue = Promise.resolve();
         const failed = (error: Error) => {
@@ -54,14 +56,14 @@ class Provisioner {
     }
   }
 
-  async #provision(claim: Claim): Promise<void> {
+  async #provision(claim: PersistentVolumeClaim): Promise<void> {
     // A claim with a data source must not get an empty volume. snapshots.ts provisions it.
     if (claim.spec.dataSource) return;
     const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
     if (made) say(`created ${made}`);
   }
 
-  async #reclaim(volume: Volume): Promise<void> {
+  async #reclaim(volume: PersistentVolume): Promise<void> {
     const folder = reclaimable(volume, this.#volumes);
     if (!folder) return;
     await rm(folder, { recursive: true, force: true });

@@ -1,16 +1,24 @@
+import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@quorum-operator/common/kube/manifests.ts';
+import type { ObjectMeta } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, test } from 'vitest';
-import { type Claim, isWanted, persistentVolume, reclaimable, type StorageClass, type Volume } from './volumes.ts';
+import { isWanted, persistentVolume, reclaimable } from './volumes.ts';
 
 const uid = '0e3f6c1a-9d53-4b5e-8f6c-2f1f4a1c7b11';
 const standard: StorageClass = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
   metadata: { name: 'standard' },
   provisioner: 'quorum-operator.io/local-volumes',
   reclaimPolicy: 'Delete',
   volumeBindingMode: 'WaitForFirstConsumer',
 };
 
-function claim(more: { metadata?: object; spec?: object } = {}): Claim {
+function claim(
+  more: { metadata?: Partial<ObjectMeta>; spec?: PersistentVolumeClaim['spec'] } = {},
+): PersistentVolumeClaim {
   return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
     metadata: {
       name: 'data',
       namespace: 'n',
@@ -60,7 +68,9 @@ test("a volume is local, bound to its claim, and has its class's reclaim policy"
 });
 
 describe('reclaiming', () => {
-  const released = (more: Partial<Volume['metadata']> = {}, policy = 'Delete', phase = 'Released'): Volume => ({
+  const released = (more: Partial<ObjectMeta> = {}, policy = 'Delete', phase = 'Released'): PersistentVolume => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
     metadata: {
       name: `pvc-${uid}`,
       annotations: { 'pv.kubernetes.io/provisioned-by': 'quorum-operator.io/local-volumes' },
@@ -81,8 +91,8 @@ describe('reclaiming', () => {
 });
 
 test("a volume is on the claim's selected node, or on the first node if none is selected", () => {
-  const nodeOf = (what: Claim) => {
-    const { spec } = persistentVolume(what, standard, '/volumes', 'first') as { spec: { nodeAffinity: object } };
+  const nodeOf = (what: PersistentVolumeClaim) => {
+    const { spec } = persistentVolume(what, standard, '/volumes', 'first');
     return JSON.stringify(spec.nodeAffinity);
   };
   const metadata = (annotations: Record<string, string>) => ({

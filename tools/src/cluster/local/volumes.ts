@@ -1,38 +1,6 @@
 import { join } from 'node:path';
+import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@quorum-operator/common/kube/manifests.ts';
 import { PROVISIONER } from './layout.ts';
-
-/** The fields of a PersistentVolumeClaim that provisioning reads. */
-export interface Claim {
-  metadata: {
-    name: string;
-    namespace: string;
-    uid: string;
-    annotations?: Record<string, string>;
-    deletionTimestamp?: string;
-  };
-  spec: {
-    storageClassName?: string;
-    volumeName?: string;
-    volumeMode?: string;
-    accessModes: string[];
-    resources: { requests: { storage: string } };
-    /** The source that the volume is copied from. */
-    dataSource?: { kind: string; name: string };
-  };
-}
-
-export interface StorageClass {
-  metadata: { name: string };
-  provisioner: string;
-  reclaimPolicy?: string;
-  volumeBindingMode?: string;
-}
-
-export interface Volume {
-  metadata: { name: string; annotations?: Record<string, string>; deletionTimestamp?: string };
-  spec: { persistentVolumeReclaimPolicy: string };
-  status?: { phase?: string };
-}
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
@@ -41,7 +9,7 @@ export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
  * Whether to provision a claim now: it has a local class, is unbound and, with WaitForFirstConsumer, has a selected
  * node.
  */
-export function isWanted(claim: Claim, storageClass: StorageClass): boolean {
+export function isWanted(claim: PersistentVolumeClaim, storageClass: StorageClass): boolean {
   if (storageClass.provisioner !== PROVISIONER) return false;
   if (claim.spec.volumeName || claim.metadata.deletionTimestamp) return false;
   if (claim.spec.volumeMode === 'Block') return false;
@@ -50,7 +18,7 @@ export function isWanted(claim: Claim, storageClass: StorageClass): boolean {
   );
 }
 
-export function volumeName(claim: Claim): string {
+export function volumeName(claim: PersistentVolumeClaim): string {
   return `pvc-${claim.metadata.uid}`;
 }
 
@@ -58,7 +26,12 @@ export function volumeName(claim: Claim): string {
  * Builds the PersistentVolume for a claim, on the claim's selected node or else on `first`. It is `local` instead of
  * `hostPath` because Kubernetes applies a pod's fsGroup only to local volumes.
  */
-export function persistentVolume(claim: Claim, storageClass: StorageClass, volumes: string, first: string): object {
+export function persistentVolume(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  volumes: string,
+  first: string,
+): PersistentVolume {
   const { name, namespace, uid, annotations } = claim.metadata;
   const node = annotations?.[SELECTED_NODE] ?? first;
   return {
@@ -66,7 +39,7 @@ export function persistentVolume(claim: Claim, storageClass: StorageClass, volum
     kind: 'PersistentVolume',
     metadata: { name: volumeName(claim), annotations: { [PROVISIONED_BY]: PROVISIONER } },
     spec: {
-      capacity: { storage: claim.spec.resources.requests.storage },
+      capacity: { storage: String(claim.spec.resources?.requests?.storage) },
       accessModes: claim.spec.accessModes,
       volumeMode: 'Filesystem',
       storageClassName: storageClass.metadata.name,
@@ -88,7 +61,7 @@ export function persistentVolume(claim: Claim, storageClass: StorageClass, volum
  * Returns the folder to delete for a released volume, or undefined. It is derived from the volume's name, never from
  * its path, so that an API object cannot make the provisioner delete other files.
  */
-export function reclaimable(volume: Volume, volumes: string): string | undefined {
+export function reclaimable(volume: PersistentVolume, volumes: string): string | undefined {
   const { name, annotations, deletionTimestamp } = volume.metadata;
   if (annotations?.[PROVISIONED_BY] !== PROVISIONER || deletionTimestamp) return undefined;
   if (volume.status?.phase !== 'Released' || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') return undefined;
