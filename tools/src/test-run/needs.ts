@@ -89,7 +89,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
       name: 'Linux on x86-64',
       present: () => process.platform === 'linux' && process.arch === 'x64',
       files: [
-        'tools/src/cluster/local/still-copy.integration.test.ts',
+        'tools/src/cluster/local/paused-copy.integration.test.ts',
         'e2e/src/goquorum/faults.integration.test.ts',
         'operator/src/domain/workload/hardened-command.integration.test.ts',
         'signer-sidecar/src/adapters/sealing/kdf.integration.test.ts',

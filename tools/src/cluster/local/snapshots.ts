@@ -7,8 +7,8 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { type Log, snapshotCrds } from '@quorum-operator/common/test/programs/tools.ts';
 import { PROVISIONER } from './layout.ts';
+import { copyPaused } from './paused-copy.ts';
 import { provision, type VolumePlace } from './provision.ts';
-import { copyStill } from './still-copy.ts';
 import { PROVISIONED_BY, volumeName } from './volumes.ts';
 
 const API = '/apis/snapshot.storage.k8s.io/v1';
@@ -136,7 +136,7 @@ export class SnapshotDriver {
     const began = performance.now();
     await rm(this.#folder(uid), { recursive: true, force: true }); // left by an interrupted attempt
     const creationTime = new Date().toISOString();
-    await copyStill(join(this.#place.volumes, volume.metadata.name), this.#folder(uid));
+    await copyPaused(join(this.#place.volumes, volume.metadata.name), this.#folder(uid));
     const content = `snapcontent-${uid}`;
     await this.#rest.apply(`${API}/volumesnapshotcontents/${content}`, {
       apiVersion: 'snapshot.storage.k8s.io/v1',

@@ -25,7 +25,7 @@ mkdir -p "$to" && cp -a "$from/." "$to"
  * Takes a point-in-time copy of a folder by pausing the processes that have files open in it. They resume even if this
  * process or the copying shell is killed, because each wakes them independently.
  */
-export async function copyStill(from: string, to: string): Promise<void> {
+export async function copyPaused(from: string, to: string): Promise<void> {
   const holders = await holdersOf(from);
   try {
     await run('setsid', ['--wait', 'sh', '-c', SCRIPT, 'sh', from, to, ...holders.map(String)]);

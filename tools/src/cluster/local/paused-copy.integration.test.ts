@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseStat, until } from '@quorum-operator/common/test/programs/process.ts';
 import { test as always, expect, onTestFinished } from 'vitest';
-import { copyStill } from './still-copy.ts';
+import { copyPaused } from './paused-copy.ts';
 
 // Only Linux has local clusters.
 const test = always.skipIf(process.platform !== 'linux');
@@ -53,7 +53,7 @@ test('the copy is a point-in-time image, and the writer resumes afterwards', asy
   const { folder, copy, state } = await writeInto('data');
   const last = () => readFileSync(join(folder, '0'), 'utf8');
   await until(() => last() !== '', { timeoutMs: 10_000, what: 'a number' });
-  await copyStill(folder, copy);
+  await copyPaused(folder, copy);
   const numbers = readdirSync(copy)
     .sort((one, other) => Number(one) - Number(other))
     .map((name) => Number(readFileSync(join(copy, name), 'utf8')));
@@ -70,21 +70,21 @@ test('the writer resumes if the copying shell or its caller is killed', async ()
   const path = process.env.PATH;
   process.env.PATH = replaceCp(root, 'kill -9 $PPID');
   try {
-    await expect(copyStill(folder, copy)).rejects.toThrow('ended with code');
+    await expect(copyPaused(folder, copy)).rejects.toThrow('ended with code');
   } finally {
     process.env.PATH = path;
   }
   expect(state()).not.toBe('T');
 
   const begun = join(root, 'begun');
-  const module = new URL('./still-copy.ts', import.meta.url);
-  const program = `import { copyStill } from '${module}'; await copyStill(...process.argv.slice(1));`;
-  const asks = spawn(process.execPath, ['--input-type=module', '-e', program, folder, copy], {
+  const module = new URL('./paused-copy.ts', import.meta.url);
+  const program = `import { copyPaused } from '${module}'; await copyPaused(...process.argv.slice(1));`;
+  const caller = spawn(process.execPath, ['--input-type=module', '-e', program, folder, copy], {
     stdio: 'inherit',
     env: { ...process.env, PATH: replaceCp(root, `touch ${begun}; sleep 1`) },
   });
   await until(() => existsSync(begun), { timeoutMs: 60_000, everyMs: 10, what: 'the copy to begin' });
   expect(state()).toBe('T');
-  asks.kill('SIGKILL');
+  caller.kill('SIGKILL');
   await until(() => state() !== 'T', { timeoutMs: 60_000, what: 'the writer to go on' });
 });
