@@ -1,7 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { KubeObject, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
@@ -54,17 +56,17 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
   let revision: string;
 
   const named = (name: string): Manifest => network.find(({ metadata }) => metadata.name === name)!;
-  const list = async (...args: string[]): Promise<KubeObject[]> =>
-    (await getJson<{ items: KubeObject[] }>(cluster, ...args, '--all-namespaces', '--show-managed-fields')).items;
-  const pods = (): Promise<KubeObject[]> => list('pods', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
+  const list = async <T = KubeObject>(...args: string[]): Promise<T[]> =>
+    (await getJson<{ items: T[] }>(cluster, ...args, '--all-namespaces', '--show-managed-fields')).items;
+  const pods = (): Promise<Pod[]> => list('pods', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
   const runningPods = async (): Promise<string[]> =>
     (await pods())
-      .filter(({ metadata, status }) => !metadata.deletionTimestamp && status.phase === 'Running')
+      .filter(({ metadata, status }) => !metadata.deletionTimestamp && status!.phase === 'Running')
       .map(({ metadata }) => `${metadata.name} ${metadata.uid}`);
-  const readyOf = async (name: string): Promise<Condition | undefined> =>
-    (await list('quorumnodes'))
+  const readyOf = async (name: string) =>
+    (await list<QuorumNode>('quorumnodes'))
       .find(({ metadata }) => metadata.name === name)
-      ?.status.conditions?.find(({ type }: Condition) => type === 'Ready');
+      ?.status?.conditions?.find(({ type }) => type === 'Ready');
   const ask = <T>(method: string, ...params: unknown[]): Promise<T> =>
     askGeth<T>(cluster, 'demo-alpha', 'alpha-validator-0', method, params);
   const validators = (): Promise<string[]> => ask('istanbul_getValidators', 'latest');
@@ -128,9 +130,9 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
   test('the operator and the network sync, and are healthy only when every resource is Ready', async () => {
     await reported('quorum-operator', { health: 'Healthy', outOfSync: [] });
     await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
-    const isReady = ({ status }: KubeObject): boolean =>
-      status.conditions?.some((condition: Condition) => condition.type === 'Ready' && condition.status === 'True');
-    expect((await list(KINDS)).map(isReady)).toEqual(Array(7).fill(true));
+    const isReady = ({ status }: ResourceWithStatus) =>
+      status!.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True');
+    expect((await list<ResourceWithStatus>(KINDS)).map(isReady)).toEqual(Array(7).fill(true));
     expect(await validators()).toHaveLength(4);
   }, 700_000);
 
@@ -171,8 +173,8 @@ describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $n
 
   test('a validator that is removed in Git, with its organization, runs until it is voted out', async () => {
     const isRunning = async (): Promise<boolean> => (await runningPods()).some((pod) => pod.startsWith('delta-'));
-    const { status } = await getJson<KubeObject>(cluster, 'quorumnode', 'delta-validator', '-n', 'demo-delta');
-    const remaining = (await validators()).filter((address) => address !== status.address.toLowerCase());
+    const { status } = await getJson<QuorumNode>(cluster, 'quorumnode', 'delta-validator', '-n', 'demo-delta');
+    const remaining = (await validators()).filter((address) => address !== status!.address!.toLowerCase());
     expect(remaining).toHaveLength(3);
     network = network.filter((manifest) => manifest !== named('delta-validator'));
     named(CONSORTIUM).spec.validators.pop();

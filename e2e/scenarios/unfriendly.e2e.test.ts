@@ -2,10 +2,12 @@
  * The output of `npm run release`, installed on a cluster with tainted nodes, a private registry, another cluster domain, DNS that is not kube-dns,
  * and a policy that requires a label. GoQuorum is real. Tessera is the stand-in, and Postgres is Debian's build.
  */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { CoreEvent, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
@@ -71,7 +73,7 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
   let cluster: Cluster;
   let issuers: Map<string, Issuer>;
 
-  const list = async (...args: string[]): Promise<(KubeObject & { message: string })[]> =>
+  const list = async <T = KubeObject>(...args: string[]): Promise<T[]> =>
     JSON.parse((await cluster.kubectl(['get', ...args, '--all-namespaces', '-o', 'json'])).stdout).items;
   const remove = async () => (await findCluster(CLUSTER_NAME))?.down();
 
@@ -191,9 +193,9 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
 
   test('no pod or Job was refused, and all run in the pool', async () => {
     const ours = ({ metadata }: KubeObject) => ![...EXEMPT_NAMESPACES, 'default'].includes(metadata.namespace!);
-    const refused = (await list('events', '--field-selector=reason=FailedCreate')).filter(ours);
-    expect(refused.map(({ message }) => message).filter((message) => message.includes(REQUIRED_LABEL))).toEqual([]);
-    const pods = (await list('pods')).filter(ours).filter(({ spec }) => spec.nodeName);
+    const refused = (await list<CoreEvent>('events', '--field-selector=reason=FailedCreate')).filter(ours);
+    expect(refused.map(({ message }) => message).filter((message) => message!.includes(REQUIRED_LABEL))).toEqual([]);
+    const pods = (await list<Pod>('pods')).filter(ours).filter(({ spec }) => spec.nodeName);
     const pool = (await list('nodes', '-l', POOL.key)).map(({ metadata }) => metadata.name);
     expect(new Set(pods.map(({ spec }) => spec.nodeName))).toEqual(new Set(pool));
     const used = pods.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);
@@ -202,7 +204,7 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
   });
 
   test('the four validators, each in its own namespace, are spread over both zones', async () => {
-    const validators = await list('pods', '-l', `${labels.role}=validator`);
+    const validators = await list<Pod>('pods', '-l', `${labels.role}=validator`);
     const byNode = Map.groupBy(validators, ({ spec }) => spec.nodeName);
     expect([...byNode.values()].map(({ length }) => length)).toEqual([2, 2]);
   });

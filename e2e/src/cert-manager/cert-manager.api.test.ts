@@ -1,13 +1,14 @@
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls, createServer } from 'node:tls';
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { CustomResourceDefinition, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { findCertManager } from '@quorum-operator/common/test/programs/cert-manager.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { CERTIFICATES } from '@quorum-operator/operator/domain/pki/cert-manager/issuer.ts';
@@ -27,7 +28,7 @@ import { parse } from 'yaml';
 const certManager = await findCertManager((line) => process.stderr.write(`${line}\n`));
 const missing = 'missing' in certManager ? certManager.missing : undefined;
 
-const ISSUERS: ResourceType = {
+const ISSUERS: ResourceType<UntypedObject> = {
   group: 'cert-manager.io',
   version: 'v1',
   plural: 'issuers',
@@ -47,8 +48,8 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   let controller: { stop(): Promise<void>; log(): string } | undefined;
   const authorities = new Map<string, Authority>();
 
-  const get = (type: ResourceType, namespace: string, object: string) =>
-    client.get<KubeObject>(type, { namespace, name: object });
+  const get = <T extends KubeObject>(type: ResourceType<T>, namespace: string, object: string) =>
+    client.get(type, { namespace, name: object });
 
   /** Creates the Issuer that an organization's administrator would create in its namespace. */
   async function makeIssuer(organization: string, authority: Authority): Promise<void> {
@@ -67,14 +68,12 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
 
   async function installCrds(): Promise<void> {
     if ('missing' in certManager) return;
-    for (const text of certManager.crds) await client.create(CUSTOMRESOURCEDEFINITIONS, parse(text) as KubeObject);
+    for (const text of certManager.crds) await client.create(CUSTOMRESOURCEDEFINITIONS, parse(text));
     await eventually(async () => {
-      const { items } = await client.list<KubeObject>(CUSTOMRESOURCEDEFINITIONS);
-      const ours = items.filter(({ spec }) => spec.group === 'cert-manager.io');
-      const served = (object: KubeObject) =>
-        object.status?.conditions?.some(
-          ({ type, status }: { type: string; status: string }) => type === 'Established' && status === 'True',
-        );
+      const { items } = await client.list(CUSTOMRESOURCEDEFINITIONS);
+      const ours = items.filter(({ spec }) => spec!.group === 'cert-manager.io');
+      const served = (object: CustomResourceDefinition) =>
+        object.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True');
       return ours.length === 4 && ours.every(served);
     }, "cert-manager's resources are served");
   }
@@ -102,7 +101,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   });
 
   const certificatesValid = async () => {
-    const consortium = (await client.get<KubeObject>(CONSORTIUMS, { name })) as Consortium | undefined;
+    const consortium = await client.get(CONSORTIUMS, { name });
     return consortium?.status?.conditions?.find(({ type }) => type === 'CertificatesValid');
   };
 
@@ -174,7 +173,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   }, 120_000);
 
   it('creates a Certificate with the expected spec and does not update it again', async () => {
-    const certificate = (await get(CERTIFICATES, namespaceOf('alpha'), 'alpha-validator-tls'))!;
+    const certificate: UntypedObject = (await get(CERTIFICATES, namespaceOf('alpha'), 'alpha-validator-tls'))!;
     expect(certificate.spec).toMatchObject({
       duration: '2160h0m0s',
       renewBefore: '864h0m0s',
@@ -196,7 +195,9 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     await eventually(
       async () => {
         const after = await get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls');
-        return after?.data['tls.crt'] !== before.data['tls.crt'] && after?.data['tls.key'] !== before.data['tls.key'];
+        return (
+          after?.data?.['tls.crt'] !== before.data!['tls.crt'] && after?.data?.['tls.key'] !== before.data!['tls.key']
+        );
       },
       'a new certificate is issued',
       60_000,
@@ -205,7 +206,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
 });
 
 /** Whether a client that trusts `ca` completes a TLS handshake with a server that uses the Secret's certificate. */
-async function handshake(secret: KubeObject, ca: string): Promise<boolean> {
+async function handshake(secret: Secret, ca: string): Promise<boolean> {
   const [cert, key] = [secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!];
   const listener = createServer({ cert, key }, (socket) => socket.end());
   listener.on('tlsClientError', () => undefined);

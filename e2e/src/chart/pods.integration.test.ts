@@ -6,7 +6,9 @@ import {
   RESERVED_LABELS,
   reservedPattern,
 } from '@quorum-operator/common/api/pod.ts';
+import type { Deployment } from '@quorum-operator/common/kube/manifests.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { readConfig } from '@quorum-operator/operator/base/config.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
 import { CHART, findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
@@ -42,13 +44,11 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     const all = await templates({ podDefaults });
     expect(Object.keys(all).sort()).toEqual(['CronJob', 'Deployment']);
     for (const [kind, template] of Object.entries(all)) {
-      const own = kind === 'Deployment' ? { 'app.kubernetes.io/component': 'operator' } : {};
-      const bare = {
-        apiVersion: 'v1',
-        kind,
+      const own: Record<string, string> = kind === 'Deployment' ? { 'app.kubernetes.io/component': 'operator' } : {};
+      const bare = partial<Deployment>({
         metadata: { name: kind },
         spec: { template: { metadata: { labels: own } } },
-      };
+      });
       expect(template).toMatchObject(withPodSettings(bare, podDefaults).spec.template);
       expect(template.metadata.labels).toMatchObject(
         template.spec.topologySpreadConstraints[0].labelSelector.matchLabels,

@@ -342,13 +342,13 @@ describe('a signing gateway', () => {
 /** Order n of secp256k1. If s is a valid signature value, so is n - s. */
 const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
-const signer = (doors: readonly DoorSeen[]): SignerSeen => ({
+const signer = (gateways: readonly DoorSeen[]): SignerSeen => ({
   kind: 'HsmSigner',
   namespace: 'demo-alpha',
   name: 'alpha-signer',
   organization: 'alpha',
   declared: { metadata: { name: 'alpha-signer' }, spec: {}, status: {} } as never,
-  doors,
+  gateways,
 });
 
 const emptyEvidence: Evidence = {

@@ -114,10 +114,10 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
         const status = { reachable: true, address, validators, genesisHash: '0x1', configHash: 'a' };
         const name = `node-${at}`;
         // Each organization has its own Kubernetes node, as in Production.
-        return node({ name, organization: name, pod: now(pod({ machine: name })), status: now(status) as never });
+        return node({ name, organization: name, pod: now(pod({ kubeNode: name })), status: now(status) as never });
       });
-      const machines = network.nodes.map((_, at) => ({ name: `node-${at}`, zone: `zone-${at}` }));
-      return seen({ nodes: await Promise.all(nodes), cluster: { machines: now(machines) } });
+      const kubeNodes = network.nodes.map((_, at) => ({ name: `node-${at}`, zone: `zone-${at}` }));
+      return seen({ nodes: await Promise.all(nodes), cluster: { kubeNodes: now(kubeNodes) } });
     };
     const vote = (into: boolean) =>
       Promise.all(others.map((one) => network.call(one, 'istanbul_propose', [first.key.address, into])));

@@ -4,11 +4,10 @@
  */
 
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import type { TesseraSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
 import { observeLeftKeys } from '@quorum-operator/operator/controllers/checklist/observe/left-keys.ts';
 import { observeManagerKeys } from '@quorum-operator/operator/controllers/checklist/observe/manager-keys.ts';
@@ -56,7 +55,7 @@ beforeAll(async () => {
     await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login', namespace } });
     await logInAs(organization, organization);
-    await client.create(TESSERANODES, {
+    const tessera: UntypedObject = {
       apiVersion: 'quorum-operator.io/v1alpha1',
       kind: 'TesseraNode',
       metadata: { name: 'manager', namespace },
@@ -67,7 +66,8 @@ beforeAll(async () => {
         keys: [vaultKey(organization)],
         database: { embedded: {} },
       },
-    });
+    };
+    await client.create(TESSERANODES, tessera);
   }
 }, 120_000);
 afterAll(async () => {
@@ -80,7 +80,7 @@ async function look() {
   const deps = { client, informers: { of: () => ({ get: () => undefined }) } } as never;
   const tesseras = ORGANIZATIONS.map(async (organization): Promise<TesseraSeen> => {
     const namespace = namespaceOf(organization);
-    const found = await client.get<TesseraNode & KubeObject>(TESSERANODES, { name: 'manager', namespace });
+    const found = await client.get(TESSERANODES, { name: 'manager', namespace });
     const declared = found!;
     const readings = new Readings(() => new Date());
     const keys = await observeManagerKeys(deps, readings, declared);

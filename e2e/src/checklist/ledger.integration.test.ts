@@ -17,7 +17,7 @@ const signer: SignerSeen = {
   name: 'alpha-signer',
   organization: 'alpha',
   declared: { metadata: { name: 'alpha-signer' }, spec: {} } as never,
-  doors: [],
+  gateways: [],
 };
 
 let chain: ManualChain;

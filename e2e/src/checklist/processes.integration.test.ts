@@ -160,7 +160,7 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
 
 test('host.rpc-firewall fails while an undeclared port is open in the pod', async () => {
   const before = new Set((listeningSockets() ?? []).map(({ address, port }) => `${address}:${port}`));
-  const outsider = now({
+  const ingressProbe = now({
     from: 'outsider',
     control: { what: 'dns', target: 'dns', port: 53, outcome: 'open' as const },
     tries: [{ what: '8443 of alpha-member', target: 'x', port: 8443, outcome: 'filtered' as const }],
@@ -173,7 +173,7 @@ test('host.rpc-firewall fails while an undeclared port is open in the pod', asyn
     return own().filter(({ port }) => typeof address === 'object' && port === address?.port);
   };
   const lookAtPorts = () =>
-    seen({ nodes: [node({ evidence: now({ ...readEvidence([]), listening: mine() }), outsider })] });
+    seen({ nodes: [node({ evidence: now({ ...readEvidence([]), listening: mine() }), ingressProbe })] });
   await becomes('host.rpc-firewall', lookAtPorts, 'Pass');
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
   await becomes('host.rpc-firewall', lookAtPorts, 'Fail', /undeclared/);

@@ -74,7 +74,7 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
   let device: NetworkHsm;
   /** A second HSM with the same keys, so that only one gateway can lose its HSM. */
   let twin: string;
-  const doors: RunningDoor[] = [];
+  const gateways: RunningDoor[] = [];
 
   beforeAll(async () => {
     [pki, chain, database, device] = await Promise.all([
@@ -101,11 +101,11 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
         },
       });
       const hsmTuning = { healthIntervalMs: 2_000, restartMaxMs: 2_000 };
-      doors.push(await startDoor(config, log, { replicationMs: 1_000, hsmTuning }));
+      gateways.push(await startDoor(config, log, { replicationMs: 1_000, hsmTuning }));
     }
   }, 120_000);
   afterAll(async () => {
-    await Promise.all(doors.map((door) => door.stop()));
+    await Promise.all(gateways.map((door) => door.stop()));
     await replica?.stop();
     await Promise.all([database?.stop(), chain?.stop()]);
     if (twin && existsSync(twin)) await rm(twin, { recursive: true });
@@ -118,7 +118,7 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
     const ask = async (door: RunningDoor, path: string) =>
       post(door.ports.ops, pki, undefined, { method: 'GET', path, client });
     const told = await Promise.all(
-      doors.map(async (door, at): Promise<DoorSeen> => {
+      gateways.map(async (door, at): Promise<DoorSeen> => {
         const [status, metrics, evidence] = await Promise.all([
           ask(door, '/status'),
           ask(door, '/metrics'),
@@ -140,7 +140,7 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
     return seen({
       nodes: [node()],
       ...redundant(),
-      signers: [{ ...signer, declared: declared as never, doors: told }],
+      signers: [{ ...signer, declared: declared as never, gateways: told }],
     });
   };
 

@@ -46,9 +46,9 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
       const status = { ready: true, hsmReady: true, databaseReady: true, loggedIn: true, accounts };
       const told = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
       const declared = { metadata: { name: 'alpha-signer' }, spec: {} } as never;
-      const doors = [{ name: 'alpha-member', status: now({ reachable: true, signer: told }) as never }];
+      const gateways = [{ name: 'alpha-member', status: now({ reachable: true, signer: told }) as never }];
       const named = { namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' };
-      return seen({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, doors }] });
+      return seen({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, gateways }] });
     };
     // Run the gateway's HSM process on the token itself instead of on an unpacked copy.
     const { softhsm: _, ...options } = token.options;
@@ -72,7 +72,7 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
       organization,
       declared: { spec: {} } as never,
       // Evidence of a gateway that uses the token.
-      doors: [
+      gateways: [
         { name: organization, evidence: now({ door: { token: record, serviceToken: record.service } }) as never },
       ],
     });

@@ -26,7 +26,7 @@ export function pod(change: Partial<PodSeen> = {}): PodSeen {
     name: 'alpha-member-0',
     uid: 'uid',
     ready: true,
-    machine: 'machine',
+    kubeNode: 'worker',
     qosClass: 'Guaranteed',
     containers: [],
     ephemeral: [],

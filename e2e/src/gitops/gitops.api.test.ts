@@ -3,7 +3,7 @@ import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-oper
 import { STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
@@ -23,7 +23,7 @@ import { findLua, type Health, healthOf } from '@quorum-operator/tools/chart/lua
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
 const EXAMPLE = join(import.meta.dirname, '..', '..', '..', 'examples', 'consortium.yaml');
-const KINDS = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS];
+const KINDS: ResourceType[] = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS];
 const namespace = 'demo-alpha';
 
 let server: ApiServer;
@@ -52,15 +52,15 @@ const kubectl = (...args: string[]): Promise<RunResult> =>
 /** Runs `kubectl wait` for Ready with a timeout that suffices only if the condition is already met. */
 const wait = (resource: string) => kubectl('wait', '-n', namespace, '--for=condition=Ready', '--timeout=2s', resource);
 
-const get = async (type: ResourceType, name: string): Promise<KubeObject> => {
+const get = async (type: ResourceType<ResourceWithStatus>, name: string): Promise<ResourceWithStatus> => {
   const where = type.namespaced ? { namespace, name } : { name };
-  return (await client.get<KubeObject>(type, where))!;
+  return (await client.get(type, where))!;
 };
 
-const readyReason = (type: ResourceType, name: string, reason: string) =>
+const readyReason = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
   vi.waitFor(
     async () => {
-      const conditions = ((await get(type, name)).status?.conditions ?? []) as Condition[];
+      const conditions = (await get(type, name)).status?.conditions ?? [];
       const ready = conditions.find((condition) => condition.type === 'Ready');
       expect(ready?.reason, ready?.message).toBe(reason);
     },
@@ -85,10 +85,7 @@ async function expectJudged(object: KubeObject, kstatus: Kstatus['status'], argo
 
 /** Simulates the StatefulSet controller and the kubelet for one pod. */
 async function runPod(name: string): Promise<void> {
-  const statefulSet = await eventually(
-    () => client.get<KubeObject>(STATEFULSETS, { namespace, name }),
-    `${name} exists`,
-  );
+  const statefulSet = await eventually(() => client.get(STATEFULSETS, { namespace, name }), `${name} exists`);
   const pod = podOf(statefulSet);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
   pod.spec.automountServiceAccountToken = false;
@@ -181,10 +178,10 @@ describe('the example, with the operator', () => {
 
   test('the operator owns no spec field and writes only status and finalizers', async () => {
     for (const type of KINDS) {
-      const { items } = await client.list<KubeObject>(type);
+      const { items } = await client.list(type);
       expect(items, type.kind).not.toEqual([]);
       for (const object of items) {
-        const managed = (object.metadata as unknown as { managedFields: ManagedFields[] }).managedFields;
+        const managed = object.metadata.managedFields as ManagedFields[];
         const ours = managed.filter(({ manager }) => !manager.startsWith('kubectl'));
         const status = ours.filter(({ subresource }) => subresource === 'status');
         expect(status.map(({ manager }) => manager)).toEqual([STATUS_FIELD_MANAGER]);
@@ -217,7 +214,7 @@ describe('the example, with the operator', () => {
     const patch = '{"spec":{"resources":{"requests":{"cpu":"100m"}}}}';
     await kubectl('patch', '-n', namespace, 'tesseranode/alpha-tessera', '--type=merge', '-p', patch);
     const object = await get(TESSERANODES, 'alpha-tessera');
-    const ready = (object.status.conditions as Condition[]).find(({ type }) => type === 'Ready');
+    const ready = object.status!.conditions!.find(({ type }) => type === 'Ready');
     expect(ready?.status).toBe('True');
     expect((await wait('tesseranode/alpha-tessera')).code).not.toBe(0);
     await expectJudged(object, 'InProgress', 'Progressing');

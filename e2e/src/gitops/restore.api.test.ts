@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
@@ -34,11 +34,11 @@ const kubectl = async (args: string[], input?: string) =>
   (await run(kubectlPath, ['--kubeconfig', apiServer().kubeconfig, ...args], input === undefined ? {} : { input }))
     .stdout;
 
-const reasonIs = (type: ResourceType, name: string, wanted: RegExp) =>
+const reasonIs = (type: ResourceType<ResourceWithStatus>, name: string, wanted: RegExp) =>
   vi.waitFor(
     async () => {
-      const object = await client.get<KubeObject>(type, { name, ...(type.namespaced ? { namespace } : {}) });
-      const conditions = (object?.status?.conditions ?? []) as Condition[];
+      const object = await client.get(type, { name, ...(type.namespaced ? { namespace } : {}) });
+      const conditions = object?.status?.conditions ?? [];
       expect(conditions.find((condition) => condition.type === 'Ready')?.reason).toMatch(wanted);
     },
     { timeout: 60_000, interval: 100 },
@@ -95,10 +95,10 @@ test('restores a Tessera key from a backed-up manifest', async () => {
 }, 180_000);
 
 test('restores a CA with kubectl create secret tls', async () => {
-  const secret = await client.get<KubeObject>(SECRETS, { namespace, name: 'organization-ca' });
+  const secret = await client.get(SECRETS, { namespace, name: 'organization-ca' });
   const files = { cert: join(folder, 'tls.crt'), key: join(folder, 'tls.key') };
-  await writeFile(files.cert, Buffer.from(secret!.data['tls.crt'], 'base64'));
-  await writeFile(files.key, Buffer.from(secret!.data['tls.key'], 'base64'), { mode: 0o600 });
+  await writeFile(files.cert, Buffer.from(secret!.data!['tls.crt']!, 'base64'));
+  await writeFile(files.key, Buffer.from(secret!.data!['tls.key']!, 'base64'), { mode: 0o600 });
   await kubectl(['delete', 'secret', 'organization-ca', '-n', namespace]);
   await reasonIs(CONSORTIUMS, consortium, /^KeyLost$/);
   const create = ['create', 'secret', 'tls', 'organization-ca', '-n', namespace];

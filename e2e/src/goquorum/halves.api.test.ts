@@ -3,9 +3,9 @@ import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { generateNodeKey, type NodeKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { nodeKeySecret } from '@quorum-operator/operator/domain/directory/node-key-secret.ts';
 import { secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
@@ -49,7 +49,7 @@ function consortium(
   { name, organization, other }: Half,
   genesis: object,
   seats: readonly { enode: string }[],
-): KubeObject {
+): UntypedObject {
   const here = nodes.map((node) => ({ organization, node }));
   const remote = { enodes: seats.map(({ enode }) => enode), cidrs: ['192.0.2.0/24'] };
   return {
@@ -66,20 +66,20 @@ function consortium(
   };
 }
 
-const data = async ({ namespace }: Half, name: string) =>
-  (await client.get<KubeObject>(CONFIGMAPS, { namespace, name }))?.data as Record<string, string> | undefined;
+const data = async ({ namespace }: Half, name: string) => (await client.get(CONFIGMAPS, { namespace, name }))?.data;
 const genesisOf = (of: Half) => data(of, `${of.name}-genesis`);
 const list = async (of: Half, node: string, file: string) =>
   JSON.parse((await data(of, `${node}-peers`))![file]!) as string[];
 
 async function declareNodes({ name, namespace, organization }: Half): Promise<void> {
   for (const node of nodes) {
-    await client.create(QUORUMNODES, {
+    const validator: UntypedObject = {
       apiVersion: `${GROUP}/v1alpha1`,
       kind: 'QuorumNode',
       metadata: { name: node, namespace },
       spec: { consortiumRef: { name }, organization, environment: 'Development', role: 'Validator' },
-    });
+    };
+    await client.create(QUORUMNODES, validator);
   }
 }
 

@@ -2,6 +2,7 @@
  * A QuorumNode on a bare API server, with the operator's controllers and a real gateway process. The rig stands in for the kubelet:
  * it mounts the pod's volumes, and refreshes the issuers Secret only when the pod changes. anvil stands in for GoQuorum.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,8 +11,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Container, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
@@ -79,7 +81,7 @@ export class GatewayRig {
     );
   }
 
-  existing(type: ResourceType, name: string): Promise<KubeObject> {
+  existing<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T> {
     return eventually(() => this.client.get(type, { namespace: this.namespace, name }), `${type.kind} ${name} exists`);
   }
 
@@ -95,8 +97,8 @@ export class GatewayRig {
     await this.client.apply(QUORUMNODES, node, { fieldManager: 'test' });
   }
 
-  async condition(type: string): Promise<Condition | undefined> {
-    const conditions: Condition[] = (await this.existing(QUORUMNODES, NODE)).status?.conditions ?? [];
+  async condition(type: string) {
+    const conditions = (await this.existing(QUORUMNODES, NODE)).status?.conditions ?? [];
     return conditions.find((condition) => condition.type === type);
   }
 
@@ -111,10 +113,10 @@ export class GatewayRig {
       { fieldManager: 'test' },
     );
     const pod = await this.client.create(PODS, podOf(statefulSet));
-    const container = pod.spec.initContainers.find(({ name }: { name: string }) => name === 'door');
+    const container = pod.spec.initContainers!.find(({ name }) => name === 'door')!;
     const mount = async (only?: string) => {
-      for (const { name, mountPath } of container.volumeMounts) {
-        const volume = pod.spec.volumes.find((candidate: { name: string }) => candidate.name === name);
+      for (const { name, mountPath } of container.volumeMounts!) {
+        const volume = pod.spec.volumes!.find((candidate) => candidate.name === name)!;
         if (only === undefined || only === name) await this.#project(volume, mountPath);
       }
     };
@@ -132,13 +134,13 @@ export class GatewayRig {
     });
   }
 
-  async #project(volume: KubeObject, mountPath: string): Promise<void> {
+  async #project(volume: Volume, mountPath: string): Promise<void> {
     const { secret, configMap } = volume;
     if (!secret && !configMap) return;
     const { data } = await (secret
-      ? this.existing(SECRETS, secret.secretName)
-      : this.existing(CONFIGMAPS, configMap.name));
-    for (const [name, value] of Object.entries<string>(data)) {
+      ? this.existing(SECRETS, secret.secretName!)
+      : this.existing(CONFIGMAPS, configMap!.name!));
+    for (const [name, value] of Object.entries(data!)) {
       const file = join(this.#root, mountPath, name);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(`${file}.next`, Buffer.from(value, secret ? 'base64' : 'utf8'));
@@ -147,10 +149,10 @@ export class GatewayRig {
   }
 
   /** Starts the gateway with the operator's configuration, changing only paths and ports. */
-  async #runGateway({ args, env }: { args: string[]; env: { name: string; value: string }[] }): Promise<void> {
+  async #runGateway({ args, env }: Container): Promise<void> {
     this.#chain = await TestChain.start('istanbul');
     const rooted = (text: string) => text.replaceAll('/etc/quorum/', `${this.#root}/etc/quorum/`);
-    const file = rooted(args.at(-1)!);
+    const file = rooted(args!.at(-1)!);
     const at = (port: number) => ({ host: '127.0.0.1', port });
     const listen = { door: at(this.#ports.door), ops: at(this.#ports.ops), probes: at(0) };
     const { url } = this.#chain;
@@ -158,7 +160,7 @@ export class GatewayRig {
     const config = { ...JSON.parse(rooted(readFileSync(file, 'utf8'))), listen, upstream };
     writeFileSync(file, JSON.stringify(config));
     this.#gateway = spawn(process.execPath, [MAIN, 'door', '--config', file], {
-      env: { ...process.env, ...Object.fromEntries(env.map(({ name, value }) => [name, rooted(value)])) },
+      env: { ...process.env, ...Object.fromEntries(env!.map(({ name, value }) => [name, rooted(value!)])) },
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     const servername = `${NODE}.${this.namespace}.svc`;

@@ -164,6 +164,6 @@ test('an edit of jwks or of the ConfigMap reaches the running gateway', async ()
 test('a signer with placement Deployment gets the keys in its own Secret', async () => {
   const spec = { placement: 'Deployment', database: { provision: {} }, issuers: [byUri()] };
   await rig.client.create(HSMSIGNERS, testMember(rig.consortium, 'HsmSigner', 'pen', spec));
-  const stored = async () => atob((await rig.existing(SECRETS, 'pen-issuers')).data['issuers.json']);
+  const stored = async () => atob((await rig.existing(SECRETS, 'pen-issuers')).data!['issuers.json']!);
   await expect.poll(stored, SOON).toContain(second.x);
 });

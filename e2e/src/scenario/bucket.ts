@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { hostProgram, PROGRAM_MOUNT, programVolume } from '@quorum-operator/tools/cluster/local/addons.ts';
@@ -124,7 +125,7 @@ async function startService(cluster: Cluster): Promise<string> {
   return (await cluster.kubectl(['get', 'service', NAME, '-n', STORAGE_NAMESPACE, '-o', path])).stdout;
 }
 
-function serverPod(program: string, place: string): object {
+function serverPod(program: string, place: string): PodSpec {
   const fromLogin = (name: string, key: string) => ({ name, valueFrom: { secretKeyRef: { name: NAME, key } } });
   const tls = ['--cert', '/tls/tls.crt', '--key', '/tls/tls.key'];
   const folders = ['posix', '--sidecar', '/place/metadata', '/place/buckets'];

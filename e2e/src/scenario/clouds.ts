@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { buildImages, REPOSITORY as IMAGES } from '@quorum-operator/tools/images/build.ts';
@@ -147,7 +148,7 @@ async function server(image: string, files: Readonly<Record<string, string>>): P
   ];
 }
 
-function podSpec(image: string): object {
+function podSpec(image: string): PodSpec {
   return {
     ...restrictedPod(10005),
     containers: [

@@ -1,4 +1,5 @@
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
@@ -127,7 +128,7 @@ export async function serverFiles(
  * Pod spec of the server, which mounts its files from Secret `payloads`.
  * @param withPassword a user who gets a password and a database of the same name. All others use certificates.
  */
-export function serverPod(image: string, withPassword: string | undefined): object {
+export function serverPod(image: string, withPassword: string | undefined): PodSpec {
   return {
     ...restrictedPod(POSTGRES_UID),
     containers: [

@@ -1,5 +1,7 @@
+import type { PodSpec, SecurityContext } from '@quorum-operator/common/kube/manifests.ts';
+
 /** Pod spec fields that Pod Security `restricted` requires, for servers that the scenarios run. */
-export const restrictedPod = (uid: number) => ({
+export const restrictedPod = (uid: number): Partial<PodSpec> => ({
   automountServiceAccountToken: false,
   securityContext: {
     runAsNonRoot: true,
@@ -11,7 +13,7 @@ export const restrictedPod = (uid: number) => ({
 });
 
 /** Container `securityContext` that Pod Security `restricted` requires. */
-export const restrictedContainer = {
+export const restrictedContainer: SecurityContext = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ['ALL'] },

@@ -2,6 +2,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
 import { trustStore } from '@quorum-operator/operator/domain/pki/trust-store.ts';
@@ -164,7 +165,7 @@ export async function guardVault(cluster: Cluster, consumers: string): Promise<(
   };
 }
 
-function podSpec(image: string): object {
+function podSpec(image: string): PodSpec {
   return {
     ...restrictedPod(10005),
     containers: [

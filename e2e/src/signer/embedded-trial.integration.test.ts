@@ -47,7 +47,7 @@ const job = (of: BackupObservation) =>
 
 it('the Job prefers amd64 nodes only if it runs the official Tessera image', () => {
   const operator = { ...observation.operator, defaultTesseraImage: 'docker.io/quorumengineering/tessera:24.4.2' };
-  expect(job({ ...observation, operator }).affinity.nodeAffinity).toMatchObject({
+  expect(job({ ...observation, operator }).affinity!.nodeAffinity).toMatchObject({
     preferredDuringSchedulingIgnoredDuringExecution: [{ preference: { matchExpressions: [{ values: ['amd64'] }] } }],
   });
   expect(job(observation).affinity).toBeUndefined();
@@ -55,11 +55,11 @@ it('the Job prefers amd64 nodes only if it runs the official Tessera image', () 
 
 it("the Job opens an embedded database in its Tessera's image, with only the scratch volume mounted", () => {
   const { initContainers, containers } = job(observation);
-  expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['write', 'unpack', 'database-0']);
-  const [, unpack, database] = initContainers;
+  expect(initContainers!.map(({ name }) => name)).toEqual(['write', 'unpack', 'database-0']);
+  const [, unpack, database] = initContainers!;
   expect(database).toMatchObject({ image: 'tessera:1', volumeMounts: [{ name: 'scratch' }] });
   for (const each of [unpack, containers[0]])
-    expect(each.volumeMounts).toContainEqual({ name: 'scratch', mountPath: backupPaths.scratch });
+    expect(each!.volumeMounts).toContainEqual({ name: 'scratch', mountPath: backupPaths.scratch });
   const untried = { ...observation, backup: { ...backup, spec: { ...backup.spec, restoreTest: false } } };
   expect(job(untried as unknown as BackupObservation).initContainers).toHaveLength(1);
 });
@@ -135,7 +135,7 @@ describe.each([standIn, h2])('the restore test of an embedded database with $nam
     const archive = writeArchive(files(), [await identityToRecipient(identity)], new Date());
     await unpackDatabases(archive, ['box'], [identity], scratch);
     if (java) engine.install(join(folder, 'bin'));
-    const [, script] = job(observation).initContainers[2].args as [string, string];
+    const [, script] = job(observation).initContainers![2]!.args as readonly [string, string];
     const here = script.replaceAll(backupPaths.scratch, scratch).replace('/tessera/lib', engine.jars);
     const path = java ? `${join(folder, 'bin')}:${process.env.PATH}` : join(folder, 'bin');
     expect(spawnSync('/bin/sh', ['-c', here], { env: { PATH: path } }).status).toBe(0);

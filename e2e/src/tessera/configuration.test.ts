@@ -19,7 +19,7 @@ test('the truststore holds both member CAs when they have the same name', async 
   const of = () => createAuthority({ commonName: 'CA', now: new Date(), days: 1 });
   const authorities = [(await of()).certificatePem, (await of()).certificatePem];
   const observation = observe({ authorities: { ...observe().authorities, members: authorities.join('') } });
-  const store = Buffer.from(configSecret(frameOf(observation), planOf(observation)).data['members.jks'], 'base64');
+  const store = Buffer.from(configSecret(frameOf(observation), planOf(observation)).data!['members.jks']!, 'base64');
   const trusted = readTrustStore(store, MEMBERS_PASSWORD);
   expect(trusted.map((pem) => pem.trim())).toEqual(authorities.map((pem) => pem.trim()));
 });

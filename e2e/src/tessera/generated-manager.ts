@@ -179,10 +179,10 @@ export class GeneratedManager {
       privacyEnhancements: true,
     };
     const secret = configSecret(this.#frame, plan);
-    for (const [file, content] of Object.entries(secret.data as Record<string, string>)) {
+    for (const [file, content] of Object.entries(secret.data!)) {
       this.#write(`config/${file}`, Buffer.from(content, 'base64'));
     }
-    const config = JSON.parse(this.#here(Buffer.from(secret.data['config.json'], 'base64').toString(), all));
+    const config = JSON.parse(this.#here(Buffer.from(secret.data!['config.json']!, 'base64').toString(), all));
     const masterSecret = randomBytes(32).toString('base64url');
     config.jdbc.password = encryptProperty('of the embedded database', masterSecret);
     this.#write('keys/config.json', JSON.stringify(config));
@@ -219,14 +219,11 @@ export class GeneratedManager {
       vaults: [],
       password: { secretName: 'password', key: 'password' },
     } as Partial<TesseraPodPlan> as TesseraPodPlan;
-    const { env, command } = tesseraContainer(this.#frame, pod) as {
-      env: { name: string; value: string }[];
-      command: string[];
-    };
-    const [, , script = '', program = ''] = command;
+    const { env, command } = tesseraContainer(this.#frame, pod);
+    const [, , script = '', program = ''] = command!;
     this.#script = script.replace(THIRD_PARTY_SOCKET, this.socket).replace(`exec ${program} `, 'exec ');
     this.#env = {
-      ...Object.fromEntries(env.map(({ name, value }) => [name, value])),
+      ...Object.fromEntries(env!.map(({ name, value }) => [name, value!])),
       TESSERA_CONFIG_SECRET: masterSecretFile,
     };
   }
