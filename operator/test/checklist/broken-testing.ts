@@ -8,21 +8,21 @@ const BROKEN = `
 consortium.bft | different genesis | nodes.1.status.genesisHash | "0x02"
 consortium.bft | consensus settings | nodes.1.evidence.door.chainConfiguration.qbft.blockperiodseconds | 5
 consortium.bft | different validators | nodes.1.status.validators | ["0x1","0x2","0x3","0x4"]
-consortium.bft | one zone | cluster.machines.*.zone | "z"
-consortium.bft | one zone | cluster.machines.*.zone | absent
-consortium.bft | Kubernetes nodes | cluster.machines | absent
+consortium.bft | one zone | cluster.kubeNodes.*.zone | "z"
+consortium.bft | one zone | cluster.kubeNodes.*.zone | absent
+consortium.bft | Kubernetes nodes | cluster.kubeNodes | absent
 consortium.bft | istanbul_getValidators | nodes.0.status.validators | absent
 consortium.bft | reports.*configuration | nodes.2.status.reachable | false
 consortium.bft | faulty | nodes.*.status.validators | ["0x1","0x2","0x3"]
 consortium.bft | one organization | nodes.*.status.validators | ["0x1","0x2","0x3","0x4"]
-consortium.bft | one.* node | nodes.*.pod.machine | "machine-1"
+consortium.bft | one.* node | nodes.*.pod.kubeNode | "machine-1"
 consortium.sla | service level | organizations.0.declared.sla | absent
 consortium.sla | seal less | nodes.*.status.sealers | {}
 consortium.sla | no blocks | nodes.*.status.blockTime | 1780000000
 consortium.sla | address | nodes.0.status.address | absent
 consortium.geography | no jurisdiction | organizations.0.declared.jurisdictions | []
-consortium.geography | outside.*jurisdiction | cluster.machines.*.region | "us"
-consortium.geography | region.*known | cluster.machines.*.region | absent
+consortium.geography | outside.*jurisdiction | cluster.kubeNodes.*.region | "us"
+consortium.geography | region.*known | cluster.kubeNodes.*.region | absent
 consortium.geography | outside.*jurisdiction | tesseras.0.database.0.volumes.0.regions | ["us"]
 consortium.geography | no pod.*database | tesseras.0.database | []
 consortium.geography | no attestation.*db.example.*payloads.* eu | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
@@ -51,16 +51,16 @@ host.hids | no .*sensor | cluster.sensors | []
 host.hids | not ready | cluster.sensors.*.ready | false
 host.rpc-firewall | beyond loopback | nodes.0.evidence.listening.0.address | "0.0.0.0"
 host.rpc-firewall | undeclared port | nodes.0.evidence.listening | + {"address":"::","port":4444,"uid":1}
-host.rpc-firewall | reaches.*8443 | nodes.0.outsider.tries.0.outcome | "open"
+host.rpc-firewall | reaches.*8443 | nodes.0.ingressProbe.tries.0.outcome | "open"
 host.rpc-firewall | allowed pod | nodes.1.egress | + {"what":"gateway of alpha-validator","target":"10.0.0.1","port":8443,"outcome":"filtered","listed":true}
-host.rpc-firewall | no network | nodes.0.outsider.control.outcome | "filtered"
+host.rpc-firewall | no network | nodes.0.ingressProbe.control.outcome | "filtered"
 host.patched | newer release | nodes.0.status.clientVersion | "Geth/v1.10.3(quorum-v24.4.0)"
 host.patched | know.*version | nodes.0.status.clientVersion | "anvil/v1"
 host.patched | digest | nodes.0.pod.containers.0.digest | absent
-host.isolation | share | tesseras.0.pods.0.pod.machine | "machine-0"
-host.isolation | share | tesseras.0.database.0.pod.machine | "machine-0"
-host.isolation | share | tesseras.0.database.0.pod.machine | "machine-5"
-host.isolation | no pod.*database | tesseras.0.database.0.pod.machine | absent
+host.isolation | share | tesseras.0.pods.0.pod.kubeNode | "machine-0"
+host.isolation | share | tesseras.0.database.0.pod.kubeNode | "machine-0"
+host.isolation | share | tesseras.0.database.0.pod.kubeNode | "machine-5"
+host.isolation | no pod.*database | tesseras.0.database.0.pod.kubeNode | absent
 host.isolation | no attestation.*db.example.*hosts | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
 host.isolation | exist | tesseras | []
 host.isolation | embedded | tesseras.0.declared.spec.database.embedded | {}
@@ -94,8 +94,8 @@ client.no-raft | --raft | nodes.0.evidence.processes.0.command | + "--raft"
 client.no-raft | report.*validators | nodes.0.status.validators | absent
 client.metrics | too old | nodes.0.metrics quorum_node_block_timestamp_seconds | 1
 client.metrics | report.*head | nodes.0.metrics quorum_node_block | absent
-user.passwords | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.passwords.ok | false
-user.passwords | older than | signers.0.doors.0.evidence.door.selfTests.time | "2026-06-01T11:44:00Z"
+user.passwords | self-test.*failed | signers.0.gateways.0.evidence.door.selfTests.passwords.ok | false
+user.passwords | older than | signers.0.gateways.0.evidence.door.selfTests.time | "2026-06-01T11:44:00Z"
 user.key-backup | holds NodeKeys | organizations.0.backups.0.store.newest.contents | ["TesseraKeys"]
 user.key-backup | holds NodeKeys | organizations.0.backups.0.store.newest | absent
 user.key-backup | damaged | organizations.0.backups.0.store.damaged | + "nightly-20260602020000"
@@ -113,13 +113,13 @@ logs.contracts | is behind | nodes.0.metrics quorum_ledger_lag_blocks | 1000
 logs.connections | no result | nodes.0.metrics quorum_node_peers | absent
 logs.contracts | no block | nodes.0.metrics quorum_ledger_block | absent
 logs.consensus | no result | nodes.0.metrics quorum_ledger_blocks_total{validator="v"} | absent
-logs.backup | every pod | signers.0.doors.1.metrics | absent
-logs.backup | was changed | signers.0.doors.0.metrics quorum_signer_audit_faults | 1
-logs.backup | verified.*yet | signers.0.doors.*.metrics quorum_signer_audit_verified_timestamp_seconds | absent
+logs.backup | every pod | signers.0.gateways.1.metrics | absent
+logs.backup | was changed | signers.0.gateways.0.metrics quorum_signer_audit_faults | 1
+logs.backup | verified.*yet | signers.0.gateways.*.metrics quorum_signer_audit_verified_timestamp_seconds | absent
 logs.backup | holds AuditLog | organizations.0.backups.0.store.newest.contents | ["NodeKeys"]
 logs.alerts | QuorumChainStalled | cluster.alerts | []
 logs.alerts | no attestation.*Prometheus | consortium.declared.spec.attestations | []
-tessera.segment | reaches.*9000 | tesseras.0.pods.0.outsider.tries.0.outcome | "open"
+tessera.segment | reaches.*9000 | tesseras.0.pods.0.ingressProbe.tries.0.outcome | "open"
 tessera.segment | undeclared port | tesseras.0.pods.0.evidence.listening.1.port | 9999
 tessera.mtls | without.*certificate | tesseras.0.pods.0.evidence.listeners.0.withoutCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
 tessera.mtls | Q2T.*another CA | tesseras.0.pods.0.evidence.listeners.1.withCertificate | {"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}
@@ -150,7 +150,7 @@ tessera.no-plaintext-connection | arguments | tesseras.0.pods.0.evidence.process
 tessera.firewall | every address | tesseras.0.declared.spec.database | {"postgres":{"host":"db.example"}}
 tessera.firewall | allowed destinations | tesseras.0.pods.0.egress | + {"what":"P2P of bravo-tessera","target":"10.0.0.9","port":9000,"outcome":"filtered","listed":true}
 tessera.firewall | API server | tesseras.0.pods.0.egress.0.outcome | "open"
-tessera.firewall | reaches.*9101 | tesseras.0.pods.0.outsider.tries.1.outcome | "open"
+tessera.firewall | reaches.*9101 | tesseras.0.pods.0.ingressProbe.tries.1.outcome | "open"
 tessera.allowlist-mfa | no attestation | consortium.declared.spec.attestations | []
 tessera.no-root | as root | tesseras.0.pods.0.evidence.processes.0.uid.real | 0
 tessera.no-root | refuse | cluster.remoteManagement.0.refused | false
@@ -160,27 +160,27 @@ tessera.core-dumps | coredump_filter | tesseras.0.pods.0.evidence.processes.0.co
 tessera.core-dumps | HeapDumpOnOutOfMemoryError unsaid | tesseras.0.pods.0.evidence.processes.0.command | ["java","-jar","tessera.jar"]
 tessera.immutable-upgrades | pinned | tesseras.0.pods.0.pod.containers.0.image | "tessera:latest"
 tessera.immutable-upgrades | pod spec | nodes.0.pod.containers.0.digest | "sha256:cccc"
-hsm.keys-in-hsm | not always | signers.0.doors.0.status.signer.keys.0.attributes.local | false
-hsm.keys-in-hsm | attributes | signers.0.doors.0.status.signer.keys.0.attributes | absent
-hsm.keys-in-hsm | exported | signers.0.doors.0.status.signer.keys.0.attributes.extractable | true
-hsm.keys-in-hsm | no longer | signers.0.doors.0.status.signer.keys.0.address | "0x2"
-hsm.keys-in-hsm | no longer | signers.0.doors.0.status.signer.accounts.0.keyId | "02"
-hsm.concurrent-account | database | signers.0.doors.0.metrics quorum_signer_database_up | 0
-hsm.concurrent-account | every pod | signers.0.doors.1.metrics | absent
-hsm.concurrent-account | mined | signers.0.doors.0.metrics quorum_signer_oldest_open_seconds{account="0x1"} | 900
-hsm.any-node | fewer | signers.0.doors.1.status.signer.ready | false
-hsm.user-secrets | run.*self-test | signers.0.doors.0.evidence.door.selfTests.userSecrets | absent
-hsm.token-lookup | report.*token | signers.0.doors.1.evidence.door.token | absent
-hsm.token-lookup | label | signers.0.doors.1.evidence.door.token.serial | ""
+hsm.keys-in-hsm | not always | signers.0.gateways.0.status.signer.keys.0.attributes.local | false
+hsm.keys-in-hsm | attributes | signers.0.gateways.0.status.signer.keys.0.attributes | absent
+hsm.keys-in-hsm | exported | signers.0.gateways.0.status.signer.keys.0.attributes.extractable | true
+hsm.keys-in-hsm | no longer | signers.0.gateways.0.status.signer.keys.0.address | "0x2"
+hsm.keys-in-hsm | no longer | signers.0.gateways.0.status.signer.accounts.0.keyId | "02"
+hsm.concurrent-account | database | signers.0.gateways.0.metrics quorum_signer_database_up | 0
+hsm.concurrent-account | every pod | signers.0.gateways.1.metrics | absent
+hsm.concurrent-account | mined | signers.0.gateways.0.metrics quorum_signer_oldest_open_seconds{account="0x1"} | 900
+hsm.any-node | fewer | signers.0.gateways.1.status.signer.ready | false
+hsm.user-secrets | run.*self-test | signers.0.gateways.0.evidence.door.selfTests.userSecrets | absent
+hsm.token-lookup | report.*token | signers.0.gateways.1.evidence.door.token | absent
+hsm.token-lookup | label | signers.0.gateways.1.evidence.door.token.serial | ""
 hsm.token-lookup | another token | signers.0.declared.spec.token.serial | "9999"
-hsm.token-lookup | another token | signers.0.doors.1.evidence.door.token.serial | "9999"
-hsm.token-lookup | another token | signers.0.doors.0.evidence.door.token.label | "other"
-hsm.funds | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.funds.ok | false
-hsm.low-s | self-test.*failed | signers.0.doors.0.evidence.door.selfTests.lowS.ok | false
-hsm.trust | unknown issuer | signers.0.doors.0.evidence.door.foreignToken.status | 200
+hsm.token-lookup | another token | signers.0.gateways.1.evidence.door.token.serial | "9999"
+hsm.token-lookup | another token | signers.0.gateways.0.evidence.door.token.label | "other"
+hsm.funds | self-test.*failed | signers.0.gateways.0.evidence.door.selfTests.funds.ok | false
+hsm.low-s | self-test.*failed | signers.0.gateways.0.evidence.door.selfTests.lowS.ok | false
+hsm.trust | unknown issuer | signers.0.gateways.0.evidence.door.foreignToken.status | 200
 hsm.redundancy | not replicated | signers.0.declared.spec.database | {"provision":{}}
 hsm.redundancy | another database | signers.0.declared.spec.database | {"postgres":{"host":"new.example"}}
-hsm.redundancy | replica.*behind | signers.0.doors.0.status.signer.replication.lagBytes | 100000000
+hsm.redundancy | replica.*behind | signers.0.gateways.0.status.signer.replication.lagBytes | 100000000
 hsm.redundancy | no attestation.*the HSM | consortium.declared.spec.attestations | []
 `;
 

@@ -138,12 +138,12 @@ function nodeEvidence(): Evidence {
   };
 }
 
-function pod(name: string, machine: string, container: string): PodSeen {
+function pod(name: string, kubeNode: string, container: string): PodSeen {
   return {
     name: `${name}-0`,
     uid: `uid-${name}`,
     ready: true,
-    machine,
+    kubeNode,
     address: '10.0.0.1',
     qosClass: 'Guaranteed',
     containers: [{ name: container, image: IMAGE, digest: DIGEST, running: true }],
@@ -156,7 +156,7 @@ function pod(name: string, machine: string, container: string): PodSeen {
   };
 }
 
-const outsider = (ports: readonly number[]) => ({
+const ingressProbe = (ports: readonly number[]) => ({
   from: 'quorum-outsider-x in quorum-system',
   control: { what: 'API server', target: '10.96.0.1', port: 443, outcome: 'open' as const },
   tries: ports.map((port) => ({ what: `port ${port}`, target: '10.0.0.1', port, outcome: 'filtered' as const })),
@@ -195,8 +195,8 @@ export const attributes = {
 };
 
 const egress = () => at([{ what: 'API server', target: '10.96.0.1', port: 443, outcome: 'filtered' as const }]);
-const volumes = (name: string, machine: string) =>
-  at([{ claim: `data-${name}-0`, volume: 'v', regions: [], machines: [machine] }]);
+const volumes = (name: string, kubeNode: string) =>
+  at([{ claim: `data-${name}-0`, volume: 'v', regions: [], kubeNodes: [kubeNode] }]);
 
 function status(organization: (typeof organizations)[number]): NodeStatus {
   const others = organizations.filter((one) => one !== organization);
@@ -250,7 +250,7 @@ function node(organization: (typeof organizations)[number], index: number): Node
     status: at(status(organization)),
     metrics: at(metrics()),
     egress: egress(),
-    outsider: at(outsider([8443, 8545, 9443])),
+    ingressProbe: at(ingressProbe([8443, 8545, 9443])),
   };
 }
 
@@ -272,7 +272,7 @@ function tessera(): TesseraSeen {
     database: at([
       {
         pod: { ...pod('payloads', 'machine-4', 'postgres'), name: 'payloads-1' },
-        volumes: [{ claim: 'payloads-1', volume: 'p', regions: [], machines: ['machine-4'] }],
+        volumes: [{ claim: 'payloads-1', volume: 'p', regions: [], kubeNodes: ['machine-4'] }],
       },
     ]),
   };
@@ -300,14 +300,21 @@ function managerPod(): ManagerPodSeen {
     }),
     status: at({ reachable: true, version: '24.4.2', publicKeys: ['PUBLIC'] }),
     egress: egress(),
-    outsider: at(outsider([9000, 9101])),
+    ingressProbe: at(ingressProbe([9000, 9101])),
   };
 }
 
-function signer(doors: SignerSeen['doors']): SignerSeen {
+function signer(gateways: SignerSeen['gateways']): SignerSeen {
   const declared: HsmSigner = hsmSigner();
   delete (declared.spec.database as { provision?: unknown }).provision;
-  return { kind: 'HsmSigner', namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha', declared, doors };
+  return {
+    kind: 'HsmSigner',
+    namespace: 'demo-alpha',
+    name: 'alpha-signer',
+    organization: 'alpha',
+    declared,
+    gateways,
+  };
 }
 
 /** Observations of a consortium in which every control passes or is attested. */
@@ -345,12 +352,12 @@ export function goodWorld(): Seen {
     contents: ['NodeKeys', 'TesseraKeys', 'AuditLog', 'SignerDatabase'],
   };
   const backup = { name: 'nightly', store: at({ newest, damaged: [] }) };
-  const machines = [1, 2, 3, 4, 5, 0].map((index) => ({
+  const kubeNodes = [1, 2, 3, 4, 5, 0].map((index) => ({
     name: `machine-${index}`,
     region: 'eu',
     zone: `zone-${index}`,
   }));
-  const ready = machines.map(({ name }) => ({ name: `watcher-${name}`, machine: name, ready: true }));
+  const ready = kubeNodes.map(({ name }) => ({ name: `watcher-${name}`, kubeNode: name, ready: true }));
   return {
     now: NOW,
     consortium: { kind: 'Consortium', namespace: '', name: 'demo', declared: consortium },
@@ -369,7 +376,7 @@ export function goodWorld(): Seen {
     tesseras: [tessera()],
     signers: [signer([nodes[0]!, second])],
     cluster: {
-      machines: at(machines),
+      kubeNodes: at(kubeNodes),
       remoteManagement: at([{ what: 'exec in demo-alpha', refused: true, answer: 'refused by admission' }]),
       sensors: at(ready),
       collectors: at(structuredClone(ready)),

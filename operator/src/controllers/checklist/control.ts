@@ -49,7 +49,7 @@ export const AGE = {
    * Ingress probes, repeated every ten minutes and whenever a policy changes. The margin covers a large network, which
    * needs one Job per 133 nodes, run in sequence.
    */
-  outsider: 1_500,
+  ingressProbe: 1_500,
   /** Backup destinations, checked every ten minutes, so one check may fail. */
   store: 1_500,
   /** The gateway's rate limit test. */

@@ -14,11 +14,11 @@ import { Checklist, checklistController } from './controller.ts';
 const SIZE = 200;
 const START = Date.parse('2026-06-01T12:00:00Z');
 const ready = (isReady: boolean) => ({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] });
-const pod = (name: string, machine: number, isReady = true): KubeObject => ({
+const pod = (name: string, kubeNode: number, isReady = true): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'demo-alpha', uid: name },
-  spec: { nodeName: `machine-${machine}` },
+  spec: { nodeName: `machine-${kubeNode}` },
   status: ready(isReady),
 });
 

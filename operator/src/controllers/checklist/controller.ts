@@ -89,7 +89,7 @@ interface ChecklistOptions {
   /** Called when a forbidden connection opens or closes, which affects every consortium. */
   readonly onEnforcementChange?: () => void;
   readonly observe?: typeof observe;
-  readonly outsider?: Outsider;
+  readonly ingressProbe?: Outsider;
 }
 
 /** Runs the checklist for every consortium. */
@@ -110,7 +110,7 @@ export class Checklist {
     this.#deps = deps;
     this.#readings = new Readings(deps.now);
     this.#reaches = new Reaches(this.#readings);
-    this.#outsider = options.outsider ?? new Outsider(deps);
+    this.#outsider = options.ingressProbe ?? new Outsider(deps);
     checklistMetrics(deps.client.metrics.registry, this.#latest);
   }
 

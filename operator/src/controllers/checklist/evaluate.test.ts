@@ -76,9 +76,9 @@ describe('a node that is far behind', () => {
 it('a zonal volume has the region of the Kubernetes nodes in its zone', () => {
   const verdicts = (zone: string, region?: string) => {
     const seen = goodWorld();
-    const volume = { claim: 'data-alpha-validator-0', volume: 'v', regions: [], machines: [], zones: [zone] };
+    const volume = { claim: 'data-alpha-validator-0', volume: 'v', regions: [], kubeNodes: [], zones: [zone] };
     breakWorld(seen, { path: 'nodes.0.volumes', value: JSON.stringify([volume]) });
-    if (region) breakWorld(seen, { path: 'cluster.machines.0.region', value: JSON.stringify(region) });
+    if (region) breakWorld(seen, { path: 'cluster.kubeNodes.0.region', value: JSON.stringify(region) });
     return fails(seen, 'consortium.geography').map(({ verdict }) => verdict.reason);
   };
   expect(verdicts('zone-1')).toEqual([]);
@@ -113,7 +113,7 @@ describe('the ledger observer', () => {
     numbers(seen).set('quorum_ledger_leader', 0);
     const placed = (placement: 'Sidecar' | 'Deployment') => {
       const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement } };
-      return { ...seen, signers: [{ ...signer!, declared, doors: [pod] }] };
+      return { ...seen, signers: [{ ...signer!, declared, gateways: [pod] }] };
     };
     expect(fails(placed('Sidecar'), 'logs.rates').map(({ name }) => name)).toEqual(['alpha']);
     expect(fails(placed('Deployment'), 'logs.rates')).toEqual([]);
@@ -163,7 +163,7 @@ describe('missing observations', () => {
       organizations: seen.organizations.map(bare),
       nodes: seen.nodes.map(bare),
       tesseras: seen.tesseras.map((tessera) => ({ ...bare(tessera), pods: tessera.pods.map(bare) })),
-      signers: seen.signers.map((signer) => ({ ...bare(signer), doors: signer.doors.map(bare) })),
+      signers: seen.signers.map((signer) => ({ ...bare(signer), gateways: signer.gateways.map(bare) })),
       cluster: {},
     };
   };
@@ -197,13 +197,13 @@ it("tessera.vault-isolated passes only when every pod's probe of the vault was b
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
   expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toMatch(/probe.*vault/);
   const tried = (outcome: string) => ({
-    path: 'tesseras.0.pods.0.outsider.tries',
+    path: 'tesseras.0.pods.0.ingressProbe.tries',
     value: `+ ${JSON.stringify({ what: 'vault', target: '10.9.9.9', port: 8200, outcome })}`,
   });
   breakWorld(world, tried('filtered'));
   expect(rowsOf(world, 'tessera.vault-isolated')[0]?.verdict.verdict).toBe('Pass');
   const [{ pods }] = world.tesseras as unknown as [{ pods: object[] }];
-  pods.push({ ...pods[0], name: 'second', outsider: undefined });
+  pods.push({ ...pods[0], name: 'second', ingressProbe: undefined });
   expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.evidence).toContain('second');
   pods.pop();
   breakWorld(world, tried('open'));
@@ -218,11 +218,11 @@ it('tessera.single-tenancy fails when two organizations share a token or a vault
   ).toContain('share token');
   // A separate account token is not enough while the service token is shared.
   const running = { ...world, signers: [...world.signers, structuredClone(other)] };
-  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token.serial', value: '"own"' });
+  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.token.serial', value: '"own"' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('token 4567');
-  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.serviceToken', value: 'absent' });
+  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.serviceToken', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')).toEqual([]);
-  breakWorld(running, { path: 'signers.1.doors.*.evidence.door.token', value: 'absent' });
+  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.token', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toMatch(/report.*token/);
   const vault = { hashicorp: { url: 'https://vault.example', secretEngine: 'e', secretName: 's' } };
   const tessera = world.tesseras[0]!;
@@ -435,7 +435,7 @@ describe('an in-cluster database with declared pod labels', () => {
   it('is observed directly and needs no attestation', () => {
     const world = withPods(database);
     expect(reasons(world)).toEqual([]);
-    breakWorld(world, { path: 'tesseras.0.database.0.pod.machine', value: '"machine-0"' });
+    breakWorld(world, { path: 'tesseras.0.database.0.pod.kubeNode', value: '"machine-0"' });
     breakWorld(world, { path: 'signers.0.database.0.volumes.0.regions', value: '["us"]' });
     expect(reasons(world)).toEqual([
       expect.stringMatching(/^HsmSigner: .*outside.*jurisdiction/),

@@ -105,7 +105,7 @@ export function withoutStale(seen: Seen): Seen {
     Object.fromEntries(
       Object.entries(object).map(([field, value]) => [
         field,
-        isReading(value) ? aged(value, field === 'outsider' ? AGE.outsider : AGE.look, seen.now) : value,
+        isReading(value) ? aged(value, field === 'ingressProbe' ? AGE.ingressProbe : AGE.look, seen.now) : value,
       ]),
     ) as T;
   const nodes = seen.nodes.map(fresh);
@@ -114,7 +114,7 @@ export function withoutStale(seen: Seen): Seen {
     organizations: seen.organizations.map(fresh),
     nodes,
     tesseras: seen.tesseras.map((tessera) => ({ ...fresh(tessera), pods: tessera.pods.map(fresh) })),
-    signers: seen.signers.map((signer) => ({ ...fresh(signer), doors: signer.doors.map(fresh) })),
+    signers: seen.signers.map((signer) => ({ ...fresh(signer), gateways: signer.gateways.map(fresh) })),
     cluster: fresh(seen.cluster),
   };
 }

@@ -37,7 +37,7 @@ export interface PodSeen {
   /** The pod's `deletionTimestamp`, RFC 3339. */
   readonly endsAt?: string;
   /** Name of the Kubernetes node. Absent while the pod is unscheduled. */
-  readonly machine?: string;
+  readonly kubeNode?: string;
   readonly address?: string;
   readonly qosClass?: string;
   readonly containers: readonly ContainerSeen[];
@@ -66,7 +66,7 @@ export interface VolumeSeen {
   readonly volume?: string;
   readonly regions: readonly string[];
   /** Kubernetes nodes that the volume is bound to. Empty if it is not bound to a host. */
-  readonly machines: readonly string[];
+  readonly kubeNodes: readonly string[];
   /** Zones that the volume is bound to. Cloud drivers set zones and no region. */
   readonly zones?: readonly string[];
 }
@@ -121,7 +121,7 @@ export interface NodeSeen extends DoorSeen {
   /** Connections from this pod to forbidden destinations and to some allowed ones. */
   readonly egress?: Reading<readonly ReachSeen[]>;
   /** Connections to this pod from an unlisted pod. */
-  readonly outsider?: Reading<OutsiderSeen>;
+  readonly ingressProbe?: Reading<OutsiderSeen>;
 }
 
 /** A pod of a database that the operator does not run. */
@@ -165,7 +165,7 @@ export interface ManagerPodSeen extends ReplicaSeen {
   readonly volumes?: Reading<readonly VolumeSeen[]>;
   readonly status?: Reading<ManagerStatus>;
   readonly egress?: Reading<readonly ReachSeen[]>;
-  readonly outsider?: Reading<OutsiderSeen>;
+  readonly ingressProbe?: Reading<OutsiderSeen>;
 }
 
 export interface TesseraSeen {
@@ -195,7 +195,7 @@ export interface SignerSeen {
   readonly organization: string;
   readonly declared: Declared<HsmSigner>;
   /** Gateways that sign for this signer. */
-  readonly doors: readonly DoorSeen[];
+  readonly gateways: readonly DoorSeen[];
   /** Number of gateways omitted from the list because their pods are starting or stopping. */
   readonly restarting?: number;
   /** Pods of an external database, if the operator can observe them. */
@@ -231,13 +231,13 @@ export interface RefusalSeen {
 /** A sensor or collector pod on a Kubernetes node. */
 export interface SensorSeen {
   readonly name: string;
-  readonly machine: string;
+  readonly kubeNode: string;
   readonly ready: boolean;
 }
 
 /** Cluster-wide observations. */
 export interface ClusterSeen {
-  readonly machines?: Reading<readonly MachineSeen[]>;
+  readonly kubeNodes?: Reading<readonly MachineSeen[]>;
   readonly remoteManagement?: Reading<readonly RefusalSeen[]>;
   /** The value is undefined if the Helm values configure none. The same holds for `collectors`. */
   readonly sensors?: Reading<readonly SensorSeen[] | undefined>;

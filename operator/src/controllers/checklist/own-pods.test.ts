@@ -21,7 +21,7 @@ const OF_PODS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps
 function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
   const seen = goodWorld();
   const [signer] = seen.signers;
-  const doors = ['alpha-signer-1', 'alpha-signer-2'].map((name, index) => {
+  const gateways = ['alpha-signer-1', 'alpha-signer-2'].map((name, index) => {
     const { evidence, status, metrics, pod } = structuredClone(seen.nodes[0]!);
     const [, door] = (evidence as unknown as { value: { processes: unknown[] } }).value.processes;
     const made: Field<DoorSeen> = {
@@ -35,7 +35,7 @@ function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
     return made;
   });
   const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement: 'Deployment' as const } };
-  return { ...seen, signers: [{ ...signer!, declared, doors }] };
+  return { ...seen, signers: [{ ...signer!, declared, gateways }] };
 }
 
 describe('a signer', () => {
@@ -60,7 +60,7 @@ describe('a signer', () => {
       'host.hids',
       /no .*sensor/,
       (door) => {
-        door.pod = changed(door.pod, { machine: 'another' });
+        door.pod = changed(door.pod, { kubeNode: 'another' });
       },
     ],
     [
@@ -100,7 +100,7 @@ describe('a signer', () => {
 
   it("reports one gateway's failure while another is still pending", () => {
     const seen = own((door) => breakWorld(door, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }));
-    breakWorld(seen, { path: 'signers.0.doors.0.evidence.door.selfTests', value: 'absent' });
+    breakWorld(seen, { path: 'signers.0.gateways.0.evidence.door.selfTests', value: 'absent' });
     const [verdict] = rowsAt(seen, 'hsm.low-s', 'alpha-signer');
     expect(verdict).toMatchObject({ reason: expect.stringMatching(/self-test.*failed/) });
     expect(verdict!.pending).toBeUndefined();
@@ -108,7 +108,7 @@ describe('a signer', () => {
 
   it('fails the pod controls when it has no pods', () => {
     const seen = own();
-    const gone = { ...seen, signers: [{ ...seen.signers[0]!, doors: [] }] };
+    const gone = { ...seen, signers: [{ ...seen.signers[0]!, gateways: [] }] };
     for (const id of OF_PODS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
   });
 });
@@ -134,7 +134,7 @@ describe('a Tessera with a fault in the second of two pods', () => {
     ['tessera.mtls', 'evidence.listeners.0.withoutCertificate', accepted, /P2P.*without.*certificate/],
     ['tessera.mtls', 'evidence.database.withoutCertificate.outcome', '"admitted"', /database.*without.*certificate/],
     ['tessera.segment', 'evidence.listening', OPEN_PORT, /undeclared port/],
-    ['tessera.segment', 'outsider.tries.0.outcome', '"open"', /reaches.*9000/],
+    ['tessera.segment', 'ingressProbe.tries.0.outcome', '"open"', /reaches.*9000/],
     ['tessera.firewall', 'egress.0.outcome', '"open"', /API server/],
     ['tessera.keys', 'pod.plainKeys', '["alpha-tessera-key"]', /pod.*plain Secret/],
     ['tessera.key-rotation', 'status.publicKeys', '[]', /serve.* first\b/],
@@ -142,8 +142,8 @@ describe('a Tessera with a fault in the second of two pods', () => {
     ['tessera.immutable-upgrades', 'pod.containers.0.image', '"tessera:latest"', /pinned/],
     ['tessera.no-root', 'evidence.processes.0.uid.real', '0', /as root/],
     ['tessera.core-dumps', 'evidence.processes.0.coreLimit.soft', '1', /RLIMIT_CORE/],
-    ['tessera.logs', 'pod.machine', '"another"', /no .*collector/],
-    ['host.hids', 'pod.machine', '"another"', /no .*sensor/],
+    ['tessera.logs', 'pod.kubeNode', '"another"', /no .*collector/],
+    ['host.hids', 'pod.kubeNode', '"another"', /no .*sensor/],
     ['consortium.geography', 'volumes.0.regions', '["us"]', /outside.*jurisdiction/],
   ])('fails %s for %s and names the pod', (id, path, value, reason) => {
     expect(rowsAt(twoPods(), id, 'alpha-tessera')[0]?.verdict).toBe(id === 'tessera.logs' ? 'Attested' : 'Pass');
@@ -153,7 +153,7 @@ describe('a Tessera with a fault in the second of two pods', () => {
   });
 
   it('also fails the controls of its node and of the consortium', () => {
-    const [isolation] = rowsAt(twoPods(['pod.machine', '"machine-0"']), 'host.isolation', 'alpha-validator');
+    const [isolation] = rowsAt(twoPods(['pod.kubeNode', '"machine-0"']), 'host.isolation', 'alpha-validator');
     expect(isolation).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('(alpha-tessera-1)') });
     const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
     expect(debugged).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1' });
@@ -171,7 +171,7 @@ describe('a Tessera with a fault in the second of two pods', () => {
 
   it.each(ofTessera)("fails $id when the second pod's observations are missing or stale", ({ id }) => {
     if (NOT_OF_PODS.includes(id)) return;
-    const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'outsider'];
+    const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'ingressProbe'];
     const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
     expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
     const old = twoPods();
@@ -193,8 +193,8 @@ describe('a pod that is starting or stopping', () => {
   const SILENT: readonly Change[] = [
     ['evidence', 'absent'],
     ['status', 'absent'],
-    ['outsider', 'absent'],
-    ['pod.machine', 'absent'],
+    ['ingressProbe', 'absent'],
+    ['pod.kubeNode', 'absent'],
   ];
 
   it.each<[string, Change[]]>([
@@ -239,7 +239,7 @@ describe('a pod that is starting or stopping', () => {
 
   it('keeps the previous verdict until it expires when it is the only pod', () => {
     const restart = (seconds: number): Seen => {
-      const seen = twoPods(['evidence.missing', '["tessera"]'], ['pod.machine', 'absent'], ['pod.createdAt', ago(60)]);
+      const seen = twoPods(['evidence.missing', '["tessera"]'], ['pod.kubeNode', 'absent'], ['pod.createdAt', ago(60)]);
       const [tessera] = seen.tesseras;
       const now = new Date(NOW.getTime() + seconds * 1000);
       return { ...seen, now, tesseras: [{ ...tessera!, pods: [tessera!.pods[1]!] }] };

@@ -23,7 +23,7 @@ function world(name: string, now: Date): Seen {
     if (field === 'uid' || field === 'namespace') return `${name}-${value}`;
     if (Array.isArray(value)) return value.map((item) => copy(item));
     if (typeof value !== 'object' || value === null || value instanceof Map) return value;
-    const fields = Object.entries(value).filter(([key]) => key !== 'egress' && key !== 'outsider');
+    const fields = Object.entries(value).filter(([key]) => key !== 'egress' && key !== 'ingressProbe');
     return Object.fromEntries(fields.map(([key, item]) => [key, copy(item, key)]));
   };
   const seen = copy(goodWorld()) as Seen;
@@ -115,7 +115,7 @@ function simulatedCluster() {
     },
     observe: async () => seen,
     // A Job's result arrives in the next round, so that the test can read the report in between.
-    outsider: new Outsider(deps as never, 0),
+    ingressProbe: new Outsider(deps as never, 0),
   });
   return cluster;
 }
@@ -188,16 +188,18 @@ it('a breach invalidates earlier vault probes and the verdicts kept for new pods
   const [tessera] = seen.tesseras;
   const vault = { hashicorp: { url: 'https://vault.example:8200', secretEngine: 'e', secretName: 's' } };
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
-  const { value } = tessera!.pods[0]!.outsider as unknown as { value: { tries: object[] } };
+  const { value } = tessera!.pods[0]!.ingressProbe as unknown as { value: { tries: object[] } };
   value.tries.push({ what: 'vault', target: 'vault.example', port: 8200, outcome: 'filtered' });
   const controls = CONTROLS.filter(({ restsOnPolicies }) => restsOnPolicies);
-  const slowProbes = CONTROLS.filter(({ id, maxAgeSeconds }) => maxAgeSeconds === AGE.outsider && !/backup/.test(id));
+  const slowProbes = CONTROLS.filter(
+    ({ id, maxAgeSeconds }) => maxAgeSeconds === AGE.ingressProbe && !/backup/.test(id),
+  );
   expect(controls).toEqual(slowProbes);
   const before = reportOf(evaluate(seen, controls), NOW);
   expect(before.controls.find(({ id }) => id === 'tessera.vault-isolated')?.scopes[0]?.verdict).toBe('Pass');
 
   const policyBreach = { at: new Date(NOW.getTime() + 1), what: 'a pod reaches the API server' };
-  const nodes = seen.nodes.map(({ outsider: _, ...node }) => node);
+  const nodes = seen.nodes.map(({ ingressProbe: _, ...node }) => node);
   const rows = withPending(evaluate({ ...seen, nodes, policyBreach }, controls), before, NOW, policyBreach.at);
   expect(rows.filter(({ verdict }) => verdict.verdict !== 'Fail')).toEqual([]);
 });

@@ -18,12 +18,12 @@ organizations.*.declared.privacyPolicy | absent
 consortium.declared.spec.documents | absent
 consortium.declared.spec.attestations | []
 organizations.*.backups | []
-nodes.*.pod.machine | "machine-1"
+nodes.*.pod.kubeNode | "machine-1"
 nodes.*.status.clientVersion | "QuorumStandIn/v24.4.1-standin"
 nodes.*.pod.qosClass | "Burstable"
 nodes.*.pod.containers.0.image | "goquorum:24.4.1"
 nodes.1.metrics quorum_ledger_leader | 0
-tesseras.0.pods.0.pod.machine | "machine-1"
+tesseras.0.pods.0.pod.kubeNode | "machine-1"
 tesseras.0.declared.spec.keys | [{"name":"first","secretRef":{"name":"alpha-tessera-key"}}]
 tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
 signers.0.declared.spec.database | {"embedded":{}}
@@ -90,7 +90,7 @@ describe('a real fault in Development', () => {
     ['nodes.1.status.validators', '["0x1","0x2","0x3","0x4"]', /^consortium\.bft: .*different validators/],
     ['nodes.0.pod.ephemeral', '["debugger"]', /^tessera\.immutable-upgrades: .*in place/],
     ['nodes.0.evidence.door.limits.burst', '1', /^host\.dos: .*spec\.rpc\.limits.*burst/],
-    ['signers.0.doors.0.status.signer.databaseReady', 'false', /^hsm\.redundancy: .*reach.*database/],
+    ['signers.0.gateways.0.status.signer.databaseReady', 'false', /^hsm\.redundancy: .*reach.*database/],
     ['tesseras.0.leftKeys', '["Secret other"]', /^tessera\.keys: .*Secret.*unencrypted/],
     ['organizations.0.backups', '[{"name":"b"}]', /^user\.key-backup: .*QuorumBackup b .*yet/],
   ])('is not relaxed: %s', (path, value, fault) => {

@@ -82,8 +82,8 @@ describe('verdict changes', () => {
   it('are reported between verdicts other than Fail', () => {
     // No user is logged in to the token, and the database's replicas are not visible.
     const other = report([
-      { path: 'signers.0.doors.*.status.signer.keys', value: '[]' },
-      { path: 'signers.0.doors.*.status.signer.replication', value: 'absent' },
+      { path: 'signers.0.gateways.*.status.signer.keys', value: '[]' },
+      { path: 'signers.0.gateways.*.status.signer.replication', value: 'absent' },
     ]);
     const told = ({ id, from, to }: Turn) => `${id} ${from} ${to}`;
     expect(turnsOf(report(), other).map(told)).toEqual([
@@ -97,16 +97,18 @@ describe('verdict changes', () => {
   });
 
   it("exclude a row's first observation", () => {
-    const unseen = report([{ path: 'nodes.0.outsider', value: 'absent' }].map(({ path, value }) => ({ path, value })));
+    const unseen = report(
+      [{ path: 'nodes.0.ingressProbe', value: 'absent' }].map(({ path, value }) => ({ path, value })),
+    );
     expect(turnsOf(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
   });
 
   it.each([
-    ['a fault that a new pod repairs', [{ path: 'nodes.0.outsider.tries.0.outcome', value: '"open"' }], 20, []],
+    ['a fault that a new pod repairs', [{ path: 'nodes.0.ingressProbe.tries.0.outcome', value: '"open"' }], 20, []],
     ['a long gap in observations', [], 3_600, ['Pass Fail']],
   ])('are reported for %s, across pending rounds', (_, change, seconds, lost) => {
     const world = structuredClone(goodWorld());
-    breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
+    breakWorld(world, { path: 'nodes.0.ingressProbe', value: 'absent' });
     const wait = (before: ReturnType<typeof report>) =>
       reportOf(withPending(evaluate(world), before, later(seconds)), later(seconds), before);
     const told = (...[before, after]: Parameters<typeof turnsOf>) =>
@@ -125,7 +127,7 @@ describe('verdict changes', () => {
 describe('a pending row', () => {
   const unseen = () => {
     const world = structuredClone(goodWorld());
-    breakWorld(world, { path: 'nodes.0.outsider', value: 'absent' });
+    breakWorld(world, { path: 'nodes.0.ingressProbe', value: 'absent' });
     return evaluate(world);
   };
   const verdict = (rows: ReturnType<typeof unseen>) =>
@@ -157,7 +159,7 @@ describe('a stored report with merged rows', () => {
   const stored = storable(reportOf(rows(), NOW));
 
   it('gives a new operator the previous verdict of each object that existed then', () => {
-    const unseen = rows([{ path: 'nodes.*.outsider', value: 'absent' }]);
+    const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
     const kept = withPending(unseen, whole(stored, unseen), later(60));
     expect([ofNode(7, kept).verdict, ofNode(198, kept).verdict]).toEqual(['Pass', 'Pass']);
     expect(ofNode(199, kept).verdict).toBe('Fail');
@@ -165,10 +167,10 @@ describe('a stored report with merged rows', () => {
 
   it('gives no previous verdict for an object that may have been among the failures', () => {
     const half = [...Array(100).keys()].map((index) => ({
-      path: `nodes.${index}.outsider.tries.0.outcome`,
+      path: `nodes.${index}.ingressProbe.tries.0.outcome`,
       value: '"open"',
     }));
-    const unseen = rows([{ path: 'nodes.*.outsider', value: 'absent' }]);
+    const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
     const mixed = storable(reportOf(rows(half), NOW));
     expect(ofNode(150, withPending(unseen, whole(mixed, unseen), later(60))).verdict).toBe('Fail');
   });

@@ -13,7 +13,7 @@ const verdictOf = (seen: Seen, id: string) => evaluate(seen).find(({ control }) 
 /** Builds observations in which every gateway reports this change to the signer status. */
 function told(change: Partial<SignerStatus>): Seen {
   const seen = structuredClone(goodWorld());
-  for (const door of seen.signers[0]!.doors) {
+  for (const door of seen.signers[0]!.gateways) {
     const { signer } = (door.status as unknown as { value: { signer: SignerStatus } }).value;
     Object.assign(signer, change);
   }

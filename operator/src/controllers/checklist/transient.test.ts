@@ -34,7 +34,7 @@ describe('a test call without a response', () => {
     ['client.authorization', `${REFUSED}.neverExposed.1`],
     ['client.cors', `${REFUSED}.listedOrigin`],
     ['client.cors', `${REFUSED}.unlistedOrigin`],
-    ['hsm.trust', 'signers.0.doors.0.evidence.door.foreignToken'],
+    ['hsm.trust', 'signers.0.gateways.0.evidence.door.foreignToken'],
   ] as const;
   const silent = (path: string, status: number) =>
     changed([path, JSON.stringify({ what: 'x', status, ...(path.endsWith('Origin') ? { origin: 'https://a' } : {}) })]);
@@ -169,15 +169,15 @@ describe('a partly observed, partly attested verdict', () => {
       [
         'host.isolation',
         [['tesseras.0.declared.spec.database', '{"postgres":{"host":"db.example"}}']],
-        [['nodes.0.pod.machine', 'absent']],
+        [['nodes.0.pod.kubeNode', 'absent']],
         60,
       ],
       [
         'hsm.redundancy',
-        [['signers.0.doors.*.status.signer.replication', 'absent']],
+        [['signers.0.gateways.*.status.signer.replication', 'absent']],
         [
-          ['signers.0.doors.*.pod.endsAt', time(30)],
-          ['signers.0.doors.*.status.signer', 'absent'],
+          ['signers.0.gateways.*.pod.endsAt', time(30)],
+          ['signers.0.gateways.*.status.signer', 'absent'],
         ],
         60,
       ],
@@ -185,9 +185,9 @@ describe('a partly observed, partly attested verdict', () => {
         'tessera.allowlist-mfa',
         [
           ['tesseras.0.declared.spec.keys', `[{"name":"k","vault":${VAULT}}]`],
-          ['tesseras.0.pods.0.outsider.tries', `+ ${TRIED}`],
+          ['tesseras.0.pods.0.ingressProbe.tries', `+ ${TRIED}`],
         ],
-        [['tesseras.0.pods.0.outsider', 'absent']],
+        [['tesseras.0.pods.0.ingressProbe', 'absent']],
         1_500,
       ],
     ];

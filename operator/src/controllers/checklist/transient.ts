@@ -29,7 +29,7 @@ export function isTransient({ pod, evidence }: Pick<ReplicaSeen, 'pod' | 'eviden
 /** Returns a subject's pods. For a signer these are its gateways' pods, which may belong to nodes. */
 export function podsOf(subject: WithPods): readonly ReplicaSeen[] {
   if (subject.kind === 'QuorumNode') return [subject];
-  return subject.kind === 'TesseraNode' ? subject.pods : subject.doors;
+  return subject.kind === 'TesseraNode' ? subject.pods : subject.gateways;
 }
 
 /** Whether all of a subject's pods are starting or stopping, which alone may explain a failure. */
@@ -51,8 +51,8 @@ export function withoutTransient(seen: Seen): Seen {
     ...seen,
     tesseras: seen.tesseras.map((tessera) => ({ ...tessera, pods: lasting(tessera.pods) })),
     signers: seen.signers.map((signer) => {
-      const doors = lasting(signer.doors);
-      return { ...signer, doors, restarting: signer.doors.length - doors.length };
+      const gateways = lasting(signer.gateways);
+      return { ...signer, gateways, restarting: signer.gateways.length - gateways.length };
     }),
   };
 }

@@ -42,12 +42,12 @@ export const consortiumBft: Control = {
 function verify(seen: Seen): Verdict {
   const status = readAll(seen.nodes, (node) => node.status, 'the status of the nodes');
   if (!status.known) return status.verdict;
-  const machines = read(
-    seen.cluster.machines,
+  const kubeNodes = read(
+    seen.cluster.kubeNodes,
     'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
-  if (!machines.known) return machines.verdict;
+  if (!kubeNodes.known) return kubeNodes.verdict;
   const reached = status.value.filter(({ value }) => value.reachable);
   const silent = status.value.filter(({ value }) => !value.reachable).map(({ of }) => of.name);
   const at = status.at;
@@ -105,7 +105,7 @@ function verify(seen: Seen): Verdict {
       () =>
         tolerated < 1 ? lacking('spread', 'no faulty validator is tolerated', REMEDY_SPREAD, evidence, at) : undefined,
       () => {
-        const over = concentrations(seen, machines.value, validators, tolerated);
+        const over = concentrations(seen, kubeNodes.value, validators, tolerated);
         return over.length > 0
           ? lacking(
               'spread',
@@ -117,7 +117,8 @@ function verify(seen: Seen): Verdict {
           : undefined;
       },
     ],
-    () => pass('the network tolerates losing any one organization, Kubernetes node or zone', evidence, at, machines.at),
+    () =>
+      pass('the network tolerates losing any one organization, Kubernetes node or zone', evidence, at, kubeNodes.at),
   );
 }
 
@@ -157,11 +158,11 @@ function validatorSets(reached: Reached): Map<string, string> {
 /** Lists the organizations, Kubernetes nodes and zones that have more than `f` validators. */
 function concentrations(
   seen: Seen,
-  machines: readonly MachineSeen[],
+  kubeNodes: readonly MachineSeen[],
   validators: readonly string[],
   f: number,
 ): { what: string; shown: string }[] {
-  const zones = new Map(machines.map(({ name, zone }) => [name, zone]));
+  const zones = new Map(kubeNodes.map(({ name, zone }) => [name, zone]));
   const counts = {
     organization: new Map<string, number>(),
     'Kubernetes node': new Map<string, number>(),
@@ -179,9 +180,9 @@ function concentrations(
   for (const address of validators) {
     const node = nodes.get(address);
     count(counts.organization, node?.organization ?? remote.get(address) ?? NOBODY_KNOWS);
-    const machine = node?.pod !== undefined && 'value' in node.pod ? node.pod.value.machine : undefined;
-    count(counts['Kubernetes node'], machine);
-    count(counts.zone, machine === undefined ? undefined : (zones.get(machine) ?? NO_ZONE));
+    const kubeNode = node?.pod !== undefined && 'value' in node.pod ? node.pod.value.kubeNode : undefined;
+    count(counts['Kubernetes node'], kubeNode);
+    count(counts.zone, kubeNode === undefined ? undefined : (zones.get(kubeNode) ?? NO_ZONE));
   }
   return Object.entries(counts).flatMap(([what, map]) =>
     [...map]

@@ -28,20 +28,20 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
       'Set organizations[].jurisdictions to the regions where the data of the organization may be kept.',
     );
   }
-  const machines = read(
-    seen.cluster.machines,
+  const kubeNodes = read(
+    seen.cluster.kubeNodes,
     'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
-  if (!machines.known) return machines.verdict;
-  const look = (pod: Placed) => inside(pod, machines, allowed);
+  if (!kubeNodes.known) return kubeNodes.verdict;
+  const look = (pod: Placed) => inside(pod, kubeNodes, allowed);
   if (subject.kind === 'QuorumNode') return look(subject);
   const pods = subject.kind === 'HsmSigner' ? verifySigner(subject, look) : verdictOfAll(subject.pods, look);
   const data = databasePlace(subject);
   if (data.kind === 'own' || (pods !== undefined && pods.verdict !== 'Pass')) return pods;
   if (data.kind === 'unseen') return data.verdict;
   if (data.kind === 'seen') {
-    const places = data.pods.flatMap((one) => placesOf(one, machines.value));
+    const places = data.pods.flatMap((one) => placesOf(one, kubeNodes.value));
     const database = verdictOn(places, allowed, data.at);
     if (database.verdict !== 'Pass' || pods === undefined) return database;
     return pass(pods.reason, `${pods.evidence}; ${database.evidence}`, pods.observedAt!, data.at);
@@ -57,12 +57,12 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
  * transactions with their private arguments, and the audit log.
  */
 function verifySigner(
-  { declared, doors, databasePod, databaseVolumes }: SignerSeen,
+  { declared, gateways, databasePod, databaseVolumes }: SignerSeen,
   look: (pod: Placed) => Verdict,
 ): Verdict | undefined {
   const { placement, database } = declared.spec;
   const pods: (Placed & { readonly name: string })[] = [
-    ...(placement === 'Deployment' ? doors : []),
+    ...(placement === 'Deployment' ? gateways : []),
     ...(database.provision === undefined ? [] : [{ name: 'database', pod: databasePod, volumes: databaseVolumes }]),
   ];
   return pods.length === 0 ? undefined : verdictOfAll(pods, look);
@@ -77,19 +77,19 @@ interface Placed {
 /** Checks that a pod and its volumes are in the allowed regions. */
 function inside(
   { pod: podReading, volumes: volumesReading }: Placed,
-  machines: { readonly value: readonly MachineSeen[]; readonly at: Date },
+  kubeNodes: { readonly value: readonly MachineSeen[]; readonly at: Date },
   allowed: readonly string[],
 ): Verdict {
   const pod = read(podReading, 'the pod', LOOK_AT_POD);
   if (!pod.known) return pod.verdict;
-  if (pod.value.machine === undefined) return fail('the pod is not scheduled', LOOK_AT_POD, '', pod.at);
+  if (pod.value.kubeNode === undefined) return fail('the pod is not scheduled', LOOK_AT_POD, '', pod.at);
   const volumes =
     pod.value.claims.length === 0
       ? { known: true as const, value: [], at: pod.at }
       : read(volumesReading, 'the volumes', 'Check the PersistentVolumeClaims of the pod.');
   if (!volumes.known) return volumes.verdict;
-  const places = placesOf({ pod: pod.value, volumes: volumes.value }, machines.value);
-  return verdictOn(places, allowed, pod.at, machines.at, volumes.at);
+  const places = placesOf({ pod: pod.value, volumes: volumes.value }, kubeNodes.value);
+  return verdictOn(places, allowed, pod.at, kubeNodes.at, volumes.at);
 }
 
 interface Place {
@@ -113,25 +113,25 @@ function verdictOn(places: readonly Place[], allowed: readonly string[], ...time
 /** Returns the regions of a pod's Kubernetes node and volumes. An unscheduled pod can still have volumes. */
 function placesOf(
   { pod, volumes }: { readonly pod: PodSeen; readonly volumes: readonly VolumeSeen[] },
-  machines: readonly MachineSeen[],
+  kubeNodes: readonly MachineSeen[],
 ): Place[] {
-  const region = (name: string) => machines.find((one) => one.name === name)?.region;
-  const regionsOf = ({ regions, machines: on, zones = [] }: VolumeSeen) => {
+  const region = (name: string) => kubeNodes.find((one) => one.name === name)?.region;
+  const regionsOf = ({ regions, kubeNodes: on, zones = [] }: VolumeSeen) => {
     if (regions.length > 0) return regions;
     // A local volume has the region of its host. A zonal volume has the regions of the zone's hosts.
-    const found = on.length > 0 ? on.map(region) : zones.flatMap((zone) => inZone(zone, machines));
+    const found = on.length > 0 ? on.map(region) : zones.flatMap((zone) => inZone(zone, kubeNodes));
     return found.length > 0 ? found : [undefined];
   };
   return [
-    ...(pod.machine === undefined
+    ...(pod.kubeNode === undefined
       ? []
-      : [{ what: `Kubernetes node ${pod.machine} of pod ${pod.name}`, regions: [region(pod.machine)] }]),
+      : [{ what: `Kubernetes node ${pod.kubeNode} of pod ${pod.name}`, regions: [region(pod.kubeNode)] }]),
     ...volumes.map((volume) => ({ what: `volume of claim ${volume.claim}`, regions: regionsOf(volume) })),
   ];
 }
 
 /** Returns the regions of a zone's hosts. There are several if regions reuse a zone name. */
-function inZone(zone: string, machines: readonly MachineSeen[]): (string | undefined)[] {
-  const there = machines.filter((one) => one.zone === zone);
+function inZone(zone: string, kubeNodes: readonly MachineSeen[]): (string | undefined)[] {
+  const there = kubeNodes.filter((one) => one.zone === zone);
   return there.length === 0 ? [undefined] : [...new Set(there.map(({ region }) => region))];
 }

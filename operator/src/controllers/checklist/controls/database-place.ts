@@ -29,7 +29,7 @@ function placeOf(database: TesseraSeen['database'], none: string, remedy: string
   const seen = read(database, 'the pods of its database', remedy);
   if (!seen.known) return { kind: 'unseen', verdict: seen.verdict };
   if (seen.value.length === 0) return { kind: 'unseen', verdict: fail(none, remedy, '', seen.at) };
-  if (seen.value.every(({ pod }) => pod.machine === undefined))
+  if (seen.value.every(({ pod }) => pod.kubeNode === undefined))
     return { kind: 'unseen', verdict: fail('no pod of its database runs', remedy, '', seen.at) };
   return { kind: 'seen', at: seen.at, pods: seen.value };
 }

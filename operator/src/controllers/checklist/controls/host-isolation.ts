@@ -19,7 +19,7 @@ export const hostIsolation: Control = {
 interface Place {
   readonly part: string;
   readonly pod: string;
-  readonly machine: string | undefined;
+  readonly kubeNode: string | undefined;
   readonly at: Date;
 }
 
@@ -47,14 +47,14 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   for (const [part, reading] of [['geth', node.pod] as const, ...others]) {
     const pod = read(reading, `the Kubernetes node of ${part === 'geth' ? 'the pod' : `the ${part}`}`, LOOK_AT_POD);
     if (!pod.known) return pod.verdict;
-    places.push({ part, pod: pod.value.name, machine: pod.value.machine, at: pod.at });
+    places.push({ part, pod: pod.value.name, kubeNode: pod.value.kubeNode, at: pod.at });
   }
   const payloads = tessera && databasePlace(tessera);
   if (payloads?.kind === 'unseen') return payloads.verdict;
   if (payloads?.kind === 'seen') {
-    const placed = payloads.pods.filter(({ pod }) => pod.machine !== undefined);
+    const placed = payloads.pods.filter(({ pod }) => pod.kubeNode !== undefined);
     const part = `database of ${tessera!.name}`;
-    places.push(...placed.map(({ pod }) => ({ part, pod: pod.name, machine: pod.machine, at: payloads.at })));
+    places.push(...placed.map(({ pod }) => ({ part, pod: pod.name, kubeNode: pod.kubeNode, at: payloads.at })));
   }
   const verdict = apart(places);
   if (verdict.verdict !== 'Pass' || payloads?.kind !== 'elsewhere') return verdict;
@@ -66,12 +66,12 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
 function apart(places: readonly Place[]): Verdict {
   const times = places.map(({ at }) => at);
   const evidence = places
-    .map(({ part, pod, machine }) => `${part} (${pod}) on ${machine ?? 'no Kubernetes node'}`)
+    .map(({ part, pod, kubeNode }) => `${part} (${pod}) on ${kubeNode ?? 'no Kubernetes node'}`)
     .join(', ');
-  if (places.some(({ machine }) => machine === undefined))
+  if (places.some(({ kubeNode }) => kubeNode === undefined))
     return pending('a pod has not been scheduled yet', LOOK_AT_POD, evidence, ...times);
-  const byMachine = Map.groupBy(places, ({ machine }) => machine);
-  if ([...byMachine.values()].some((here) => new Set(here.map(({ part }) => part)).size > 1)) {
+  const byKubeNode = Map.groupBy(places, ({ kubeNode }) => kubeNode);
+  if ([...byKubeNode.values()].some((here) => new Set(here.map(({ part }) => part)).size > 1)) {
     return lacking(
       'spread',
       'geth, Tessera or a database share a Kubernetes node',

@@ -12,7 +12,7 @@ export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
   sentence: 'Only previously identified systems can reach JSON-RPC.',
   enforcedBy: 'geth listens on loopback. Each node has a NetworkPolicy that allows the clients in spec.rpc.clients.',
-  maxAgeSeconds: AGE.outsider,
+  maxAgeSeconds: AGE.ingressProbe,
   restsOnPolicies: true,
   verify: { QuorumNode: verify },
 };
@@ -35,7 +35,11 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
     const reason = rpc ? 'geth listens beyond loopback' : 'an undeclared port is open in the pod';
     return fail(reason, remedy, shown, evidence.at);
   }
-  const outside = refusedOutside(node.outsider, [ports.door, ports.gethHttp, ports.gethWebSocket], seen.policyBreach);
+  const outside = refusedOutside(
+    node.ingressProbe,
+    [ports.door, ports.gethHttp, ports.gethWebSocket],
+    seen.policyBreach,
+  );
   if (outside.verdict !== 'Pass') return outside;
   // The operator is a listed client and has just connected. Another node of the organization may have too.
   const allowed = listedConnect(node, seen);

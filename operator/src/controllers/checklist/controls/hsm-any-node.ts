@@ -12,15 +12,15 @@ export const hsmAnyNode: Control = {
 };
 
 function verify(signer: SignerSeen): Verdict {
-  const doors = doorsSay(signer);
-  if (!doors.known) return doors.verdict;
-  const ready = doors.value.filter((door) => door.ready).map(({ node }) => node);
-  const evidence = `ready gateways (${ready.length} of ${doors.value.length}): ${listed(ready) || 'none'}`;
+  const gateways = doorsSay(signer);
+  if (!gateways.known) return gateways.verdict;
+  const ready = gateways.value.filter((door) => door.ready).map(({ node }) => node);
+  const evidence = `ready gateways (${ready.length} of ${gateways.value.length}): ${listed(ready) || 'none'}`;
   const remedy =
     'Name the HsmSigner in signerRef of at least two nodes on different Kubernetes nodes, and check why any of them is not Ready.';
-  if (ready.length >= 2) return pass('two or more gateways are ready to sign', evidence, doors.at);
+  if (ready.length >= 2) return pass('two or more gateways are ready to sign', evidence, gateways.at);
   if (ready.length === 1 && signer.restarting) {
-    return pass('a gateway is ready to sign, and another one is restarting', evidence, doors.at);
+    return pass('a gateway is ready to sign, and another one is restarting', evidence, gateways.at);
   }
-  return fail('fewer than two gateways are ready to sign', remedy, evidence, doors.at);
+  return fail('fewer than two gateways are ready to sign', remedy, evidence, gateways.at);
 }

@@ -16,9 +16,9 @@ export const hsmConcurrentAccount: Control = {
 };
 
 function verify(signer: SignerSeen): Verdict {
-  const doors = doorsCount(signer);
-  if (!doors.known) return doors.verdict;
-  const { at, value } = doors;
+  const gateways = doorsCount(signer);
+  if (!gateways.known) return gateways.verdict;
+  const { at, value } = gateways;
   const remedy = 'See docs/transactions.md on stuck transactions, and check the log of the gateways.';
   const database = value.filter(({ value: metrics }) => metrics.get('quorum_signer_database_up') !== 1);
   if (database.length > 0)

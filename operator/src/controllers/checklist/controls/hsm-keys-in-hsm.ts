@@ -36,35 +36,38 @@ function allowancesOf({ declared }: SignerSeen): { exportable: boolean; replaced
 /** A token cannot show what happened to copies of a key, so keys that may have copies need an attestation. */
 function verify(signer: SignerSeen, seen: Seen): Verdict {
   const restored = new Set<string>();
-  const observed = verifyToken(signer, restored);
+  const tokenVerdict = verifyToken(signer, restored);
   const imported = importsOf(signer).flatMap(({ name, retired }) => (retired ? [] : [name]));
   const findings = [
     ...(imported.length > 0 ? [`imported, not generated in the HSM: ${listed(imported)}`] : []),
     ...(allowancesOf(signer).exportable ? [EXPORTABLE] : []),
     ...(restored.size > 0 ? [`restored from a backup: ${listed([...restored])}`] : []),
   ];
-  if (observed.verdict === 'Fail' || findings.length === 0) return observed;
+  if (tokenVerdict.verdict === 'Fail' || findings.length === 0) return tokenVerdict;
   const asks = 'that the copies outside the HSM are destroyed or secured';
   const said = attestation(seen, hsmKeysInHsm.id, signer.organization, asks);
   const reason = [...findings, said.reason].join('; ');
   const rotate = imported.length > 0 ? ' Or rotate the account to a generated key (docs/hsm.md).' : '';
   const remedy = said.remedy && { remedy: `${said.remedy}${rotate}` };
-  return seenAndAttested(observed, { ...said, reason, ...remedy });
+  return seenAndAttested(tokenVerdict, { ...said, reason, ...remedy });
 }
 
 /** @param restored receives the names of keys whose attributes show that they came from a backup */
 function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
   const imports = importsOf(signer);
   const { exportable, replaced } = allowancesOf(signer);
-  const doors = doorsSay(signer);
-  if (!doors.known) return doors.verdict;
-  const old = doors.value.find(({ keys }) => keys === undefined);
+  const gateways = doorsSay(signer);
+  if (!gateways.known) return gateways.verdict;
+  const old = gateways.value.find(({ keys }) => keys === undefined);
   if (old !== undefined)
-    return fail('a gateway does not report the keys that it found', 'Update the sidecar.', old.node, doors.at);
-  const found = doors.value.filter(({ keys = [] }) => keys.length > 0);
+    return fail('a gateway does not report the keys that it found', 'Update the sidecar.', old.node, gateways.at);
+  const found = gateways.value.filter(({ keys = [] }) => keys.length > 0);
   // Without a login, the keys can be neither read nor used.
   if (found.length === 0)
-    return { ...notApplicable('no user has logged in to the token since its gateways started'), observedAt: doors.at };
+    return {
+      ...notApplicable('no user has logged in to the token since its gateways started'),
+      observedAt: gateways.at,
+    };
   const evidence: string[] = [];
   const versatile = new Set<string>();
   for (const { node, keys = [], ...door } of found) {
@@ -75,12 +78,12 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
       const remedy = isImported ? IMPORT_REMEDY : REMEDY;
       if (key === undefined) {
         if (isRetired) continue;
-        return fail(lacks, remedy, node, doors.at);
+        return fail(lacks, remedy, node, gateways.at);
       }
       const shown = `key ${name} on ${node}: ${key.attributes === undefined ? 'attributes unknown' : attributesShown(key.attributes)}`;
       const wrong = wrongWith(name, key.attributes, exportable, isImported || exportable || replaced);
-      if (wrong !== undefined) return fail(wrong, remedy, shown, doors.at);
-      if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, doors.at);
+      if (wrong !== undefined) return fail(wrong, remedy, shown, gateways.at);
+      if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, gateways.at);
       evidence.push(shown);
       if (!isImported && !generatedInToken(key.attributes)) restored.add(name);
       if (key.attributes.signOnly === false && !isRetired) versatile.add(name);
@@ -90,7 +93,7 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
     imports.length === 0
       ? 'all keys were generated in the token and never leave it'
       : `the keys in use were generated in the token; imported and retired: ${listed(imports.map(({ name }) => name))}`;
-  return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), doors.at);
+  return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), gateways.at);
 }
 
 /** Returns a gateway's accounts, including retired ones, which may still own assets. */

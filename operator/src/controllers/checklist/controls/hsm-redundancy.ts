@@ -23,12 +23,12 @@ export const hsmRedundancy: Control = {
 };
 
 function verify(signer: SignerSeen, seen: Seen): Verdict {
-  const doors = doorsSay(signer);
-  if (!doors.known) return doors.verdict;
+  const gateways = doorsSay(signer);
+  if (!gateways.known) return gateways.verdict;
   const { provision, embedded, postgres } = signer.declared.spec.database;
-  const databases = [...new Set(doors.value.flatMap(({ database }) => (database ? placeOf(database) : [])))];
-  const down = doors.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
-  const replication = nearest(doors.value.flatMap((door) => door.replication ?? []));
+  const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? placeOf(database) : [])))];
+  const down = gateways.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
+  const replication = nearest(gateways.value.flatMap((door) => door.replication ?? []));
   const follows = replication !== undefined && replication.following > 0;
   const evidence = `database ${databases.join(' and ') || 'not reported'}, ${replicationShown(replication)}`;
   if (down.length > 0)
@@ -36,21 +36,21 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
       'a gateway does not reach the database',
       'Check the database server and the NetworkPolicies between it and the gateway.',
       down.join(', '),
-      doors.at,
+      gateways.at,
     );
   if (postgres !== undefined && databases.some((one) => one !== postgres.host))
     return fail(
       'a gateway uses another database than spec.database.postgres',
       'Check condition Ready of its nodes. A gateway is replaced once its new configuration is usable.',
       evidence,
-      doors.at,
+      gateways.at,
     );
   if (follows && (replication.lagBytes ?? 0) > MOST_LAG_BYTES)
     return fail(
       'the replica of its database is behind',
       'Check the replica in pg_stat_replication.',
       evidence,
-      doors.at,
+      gateways.at,
     );
   if ((provision ?? embedded) !== undefined) {
     return lacking(
@@ -58,7 +58,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
       'its database is not replicated',
       'Set database.postgres of the HsmSigner to a server that is replicated and backed up.',
       evidence,
-      doors.at,
+      gateways.at,
     );
   }
   const organization = organizationOf(seen, signer.organization);
@@ -69,9 +69,9 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
     );
   const asks = `that ${follows ? 'the HSM is' : 'database and HSM are'} replicated or backed up by other means`;
   const hsm = attestation(seen, 'hsm.redundancy', signer.organization, asks);
-  if (hsm.verdict === 'Fail') return { ...hsm, evidence: hsm.evidence || evidence, observedAt: doors.at };
-  if (!follows) return seenAndAttested(pass('', `${evidence}; ${backup.evidence}`, doors.at), hsm);
-  return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, doors.at);
+  if (hsm.verdict === 'Fail') return { ...hsm, evidence: hsm.evidence || evidence, observedAt: gateways.at };
+  if (!follows) return seenAndAttested(pass('', `${evidence}; ${backup.evidence}`, gateways.at), hsm);
+  return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, gateways.at);
 }
 
 /** Returns the Postgres host, or else the kind of database. */

@@ -14,21 +14,21 @@ export const hsmTokenLookup: Control = {
 };
 
 function verify(signer: SignerSeen): Verdict {
-  const doors = doorsSay(signer);
-  if (!doors.known) return doors.verdict;
-  const looked = readAll(signer.doors, ({ evidence }) => evidence, 'the tokens of the gateways');
+  const gateways = doorsSay(signer);
+  if (!gateways.known) return gateways.verdict;
+  const looked = readAll(signer.gateways, ({ evidence }) => evidence, 'the tokens of the gateways');
   if (!looked.known) return looked.verdict;
-  const told = new Map(signer.doors.map((door) => [door.name, tokensOf(door).token]));
-  const evidence = doors.value
+  const told = new Map(signer.gateways.map((door) => [door.name, tokensOf(door).token]));
+  const evidence = gateways.value
     .map(({ node, hsmReady }) => {
       const token = told.get(node);
       return `${node} ${hsmReady ? 'found' : 'did not find'} ${token === undefined ? 'its token' : `token ${token.label} (serial ${token.serial})`}`;
     })
     .join(', ');
-  const at = [doors.at, looked.at];
+  const at = [gateways.at, looked.at];
   const remedy = 'Compare spec.token of the HsmSigner with the tokens in the HSM.';
-  const without = doors.value.filter(({ hsmReady }) => !hsmReady);
-  if (without.length === doors.value.length) return fail('no gateway finds the token', remedy, evidence, ...at);
+  const without = gateways.value.filter(({ hsmReady }) => !hsmReady);
+  if (without.length === gateways.value.length) return fail('no gateway finds the token', remedy, evidence, ...at);
   if (without.length > 0) return fail('a gateway does not find the token', remedy, evidence, ...at);
   const tokens = [...told.values()].flatMap((token) => token ?? []);
   const [first] = tokens;

@@ -16,10 +16,10 @@ export const hsmTrust: Control = {
   verify: { HsmSigner: verify },
 };
 
-function verify({ doors }: SignerSeen): Verdict {
-  if (doors.length === 0)
+function verify({ gateways }: SignerSeen): Verdict {
+  if (gateways.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
-  return verdictOfAll(doors, (door) => {
+  return verdictOfAll(gateways, (door) => {
     const refuses = refusesStranger(door);
     return refuses.verdict === 'Fail' && !refuses.pending ? refuses : (serviceLoginProblem(door) ?? refuses);
   });

@@ -13,7 +13,7 @@ interface Query {
   readonly query: string;
   /** Metric that contains the query's result. */
   readonly series: string;
-  readonly at: 'observer' | 'doors';
+  readonly at: 'observer' | 'gateways';
 }
 
 /** Checks that the metrics of the organization's gateways contain a result for a ledger observer query. */
@@ -85,7 +85,7 @@ function isHandedOver({ signers }: Seen, organization: string): boolean {
 function ownPods({ signers }: Seen, organization: string): readonly DoorSeen[] {
   return signers
     .filter((signer) => signer.organization === organization && signer.declared.spec.placement === 'Deployment')
-    .flatMap(({ doors }) => doors);
+    .flatMap(({ gateways }) => gateways);
 }
 
 export function scrapeOf(node: DoorSeen): { node: DoorSeen; metrics: MetricsSeen; at: Date }[] {

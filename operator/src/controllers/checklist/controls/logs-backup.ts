@@ -18,9 +18,9 @@ const FAULTS = 'quorum_signer_audit_faults';
 const WHOLE = 'quorum_signer_audit_verified_timestamp_seconds';
 
 function verify(signer: SignerSeen, seen: Seen): Verdict {
-  const doors = doorsCount(signer);
-  if (!doors.known) return doors.verdict;
-  const { at, value } = doors;
+  const gateways = doorsCount(signer);
+  if (!gateways.known) return gateways.verdict;
+  const { at, value } = gateways;
   const remedy =
     'Entries or checkpoints were changed, removed or moved. See quorum_signer_audit_faults and docs/audit.md.';
   // The gateways share one log, so one verification covers all of them.

@@ -8,6 +8,6 @@ export const logsConnections: Control = {
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>
-      ledgerAnswers(organization, seen, { query: 'connections', series: 'quorum_node_peers', at: 'doors' }),
+      ledgerAnswers(organization, seen, { query: 'connections', series: 'quorum_node_peers', at: 'gateways' }),
   },
 };

@@ -8,6 +8,6 @@ export const logsNodes: Control = {
   maxAgeSeconds: AGE.look,
   verify: {
     Organization: (organization, seen) =>
-      ledgerAnswers(organization, seen, { query: 'nodes', series: 'quorum_node_block', at: 'doors' }),
+      ledgerAnswers(organization, seen, { query: 'nodes', series: 'quorum_node_block', at: 'gateways' }),
   },
 };

@@ -14,13 +14,13 @@ export function watchedMachine(
   const seen = read(watchers, `the ${what}`, remedy);
   if (!seen.known) return seen.verdict;
   if (seen.value === undefined) return lacking('platform', `no ${what} is configured`, remedy, '', pod.at, seen.at);
-  const { machine } = pod.value;
-  const here = seen.value.filter((one) => one.machine === machine);
+  const { kubeNode } = pod.value;
+  const here = seen.value.filter((one) => one.kubeNode === kubeNode);
   const evidence = here.map(({ name, ready }) => `${name} ${ready ? 'ready' : 'not ready'}`).join(', ');
-  if (machine === undefined) return fail('the pod is not scheduled', LOOK_AT_POD, '', pod.at);
+  if (kubeNode === undefined) return fail('the pod is not scheduled', LOOK_AT_POD, '', pod.at);
   if (here.length === 0)
-    return fail(`no ${what} runs on its Kubernetes node`, remedy, `Kubernetes node ${machine}`, pod.at, seen.at);
+    return fail(`no ${what} runs on its Kubernetes node`, remedy, `Kubernetes node ${kubeNode}`, pod.at, seen.at);
   if (!here.some(({ ready }) => ready))
     return fail(`the ${what} on its Kubernetes node is not ready`, remedy, evidence, pod.at, seen.at);
-  return pass(`the ${what} is ready on its Kubernetes node`, `${evidence} on ${machine}`, pod.at, seen.at);
+  return pass(`the ${what} is ready on its Kubernetes node`, `${evidence} on ${kubeNode}`, pod.at, seen.at);
 }

@@ -11,8 +11,8 @@ type Doors =
 /** Reads the signer status of each of a signer's gateways. */
 export function doorsSay(signer: SignerSeen): Doors {
   const remedy = 'Name the HsmSigner in signerRef of QuorumNodes, and check their condition Ready.';
-  if (signer.doors.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
-  const status = readAll(signer.doors, (node) => node.status, 'the status of the gateways');
+  if (signer.gateways.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
+  const status = readAll(signer.gateways, (node) => node.status, 'the status of the gateways');
   if (!status.known) return status;
   const value = status.value.flatMap(({ of, value: { signer: told } }) => (told ? [{ ...told, node: of.name }] : []));
   const silent = status.value.filter(({ value: { signer: told } }) => told === undefined).map(({ of }) => of.name);
@@ -26,10 +26,10 @@ export function doorsSay(signer: SignerSeen): Doors {
 }
 
 /** Reads the metrics of all of a signer's gateways. Fails if any gateway could not be scraped. */
-export function doorsCount({ doors }: SignerSeen) {
+export function doorsCount({ gateways }: SignerSeen) {
   const remedy = 'Check condition Ready of its nodes, and whether their gateways answer on port 9443.';
-  if (doors.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
-  return readAll<DoorSeen, MetricsSeen>(doors, ({ metrics }) => metrics, 'the metrics of the gateways');
+  if (gateways.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
+  return readAll<DoorSeen, MetricsSeen>(gateways, ({ metrics }) => metrics, 'the metrics of the gateways');
 }
 
 /**

@@ -8,7 +8,7 @@ export const tesseraAllowlistMfa: Control = {
   id: 'tessera.allowlist-mfa',
   sentence: 'Access to the secret storage requires an allowed address and multi-factor authentication.',
   enforcedBy: 'A policy restricts the source address ranges. Multi-factor authentication needs an attestation.',
-  maxAgeSeconds: AGE.outsider,
+  maxAgeSeconds: AGE.ingressProbe,
   restsOnPolicies: true,
   verify: { TesseraNode: verify },
 };

@@ -12,7 +12,7 @@ export const tesseraFirewall: Control = {
   id: 'tessera.firewall',
   sentence: 'Inbound and outbound connections are limited to consumers, the vault, DNS and NTP.',
   enforcedBy: "A NetworkPolicy restricts Tessera's ingress and egress.",
-  maxAgeSeconds: AGE.outsider,
+  maxAgeSeconds: AGE.ingressProbe,
   restsOnPolicies: true,
   verify: {
     TesseraNode: ({ pods, declared }, seen) => openToAll(declared) ?? verdictOfAll(pods, (pod) => verify(pod, seen)),
@@ -33,10 +33,10 @@ function openToAll({ spec }: TesseraNode): Verdict | undefined {
 }
 
 function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
-  const { egress, outsider } = pod;
+  const { egress, ingressProbe } = pod;
   const out = refusedEgress(egress, seen.policyBreach);
   if (out.verdict !== 'Pass') return out;
-  const into = refusedOutside(outsider, [ports.tesseraPeer, ports.tesseraQ2T], seen.policyBreach);
+  const into = refusedOutside(ingressProbe, [ports.tesseraPeer, ports.tesseraQ2T], seen.policyBreach);
   if (into.verdict !== 'Pass') return into;
   const allowed = listedConnect(pod, seen);
   if ('verdict' in allowed) return allowed.verdict;

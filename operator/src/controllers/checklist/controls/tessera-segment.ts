@@ -14,7 +14,7 @@ export const tesseraSegment: Control = {
   sentence: 'Tessera runs in an independent network segment.',
   enforcedBy:
     'Tessera runs in separate pods, with NetworkPolicies for ingress and egress. It can also run in a separate namespace.',
-  maxAgeSeconds: AGE.outsider,
+  maxAgeSeconds: AGE.ingressProbe,
   restsOnPolicies: true,
   verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },
 };
@@ -42,7 +42,7 @@ function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
       evidence.at,
     );
   }
-  const outside = refusedOutside(pod.outsider, OF_TESSERA, seen.policyBreach);
+  const outside = refusedOutside(pod.ingressProbe, OF_TESSERA, seen.policyBreach);
   if (outside.verdict !== 'Pass') return outside;
   return pass(
     'connections from outside the segment are blocked',

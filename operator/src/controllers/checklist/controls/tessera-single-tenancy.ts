@@ -44,7 +44,9 @@ function verify(seen: Seen): Verdict {
     );
   }
   if (!credentials.known) return credentials.verdict;
-  const silent = seen.signers.filter(({ doors }) => doors.some((door) => !isTransient(door) && !tokensOf(door).token));
+  const silent = seen.signers.filter(({ gateways }) =>
+    gateways.some((door) => !isTransient(door) && !tokensOf(door).token),
+  );
   if (silent.length > 0)
     return pending(
       'a gateway does not report its token',
@@ -84,8 +86,8 @@ function vaultCredentials({ tesseras }: Seen) {
 
 /** Lists the tokens that the running gateways use. */
 function tokens({ signers }: Seen): Held[] {
-  return signers.flatMap(({ doors, organization }) =>
-    doors.flatMap((door) => {
+  return signers.flatMap(({ gateways, organization }) =>
+    gateways.flatMap((door) => {
       const { token, serviceToken } = tokensOf(door);
       return [token, serviceToken].flatMap((one) => {
         if (!one?.serial) return [];

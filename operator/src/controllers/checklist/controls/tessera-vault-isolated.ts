@@ -9,7 +9,7 @@ export const tesseraVaultIsolated: Control = {
   id: 'tessera.vault-isolated',
   sentence: 'The secret storage is isolated from the external network.',
   enforcedBy: 'NetworkPolicies protect the vault. Only its consumers are allowed egress to it.',
-  maxAgeSeconds: AGE.outsider,
+  maxAgeSeconds: AGE.ingressProbe,
   restsOnPolicies: true,
   verify: { TesseraNode: verify },
 };
@@ -21,19 +21,23 @@ function verify({ declared, pods }: TesseraSeen, seen: Seen): Verdict {
 }
 
 /** The ingress probe of each Tessera pod also covers its vaults. */
-function isolated({ outsider }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
+function isolated({ ingressProbe }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
   const wanted = vaults.map(({ port }) => Number(port || 443));
-  if (outsider === undefined || !('value' in outsider)) return refusedOutside(outsider, wanted);
+  if (ingressProbe === undefined || !('value' in ingressProbe)) return refusedOutside(ingressProbe, wanted);
   const hosts = vaults.map(({ hostname }) => hostname);
-  const tries = outsider.value.tries.filter(({ target }) => hosts.includes(target));
+  const tries = ingressProbe.value.tries.filter(({ target }) => hosts.includes(target));
   if (tries.length === 0)
     return fail(
       'the ingress probe did not test the vault',
       'If the operator cannot resolve its name, set the Helm value networkPolicy.dns. Otherwise check the Jobs quorum-outsider-* in the namespace of the operator.',
       '',
-      outsider.at,
+      ingressProbe.at,
     );
-  const verdict = refusedOutside({ at: outsider.at, value: { ...outsider.value, tries } }, wanted, seen.policyBreach);
+  const verdict = refusedOutside(
+    { at: ingressProbe.at, value: { ...ingressProbe.value, tries } },
+    wanted,
+    seen.policyBreach,
+  );
   if (verdict.verdict !== 'Pass') return verdict;
-  return pass('only consumers of the vault can reach it', verdict.evidence, outsider.at);
+  return pass('only consumers of the vault can reach it', verdict.evidence, ingressProbe.at);
 }

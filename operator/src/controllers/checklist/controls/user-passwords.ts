@@ -23,10 +23,10 @@ const MOST_SECONDS = 900;
 type TestName = Exclude<keyof SelfTests, 'time'>;
 
 /** Checks the result of one self-test on every gateway of a signer. */
-export function selfTest({ doors }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
-  if (doors.length === 0)
+export function selfTest({ gateways }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
+  if (gateways.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
-  return verdictOfAll(doors, (door) => selfTestOf(door, now, name, good));
+  return verdictOfAll(gateways, (door) => selfTestOf(door, now, name, good));
 }
 
 function selfTestOf(seen: DoorSeen, now: Date, name: TestName, good: string): Verdict {

@@ -44,7 +44,7 @@ export async function observeCluster(
     readings.atMost('alerts', AGAIN_SECONDS, () => alertNames(deps)),
   ]);
   return {
-    machines: machinesSeen(deps),
+    kubeNodes: machinesSeen(deps),
     ...(refusals === undefined ? {} : { remoteManagement: refusals }),
     sensors: watching,
     collectors: collecting,
@@ -123,7 +123,7 @@ async function watchers(
     const { items } = await client.list(PODS, { namespace, labelSelector });
     return items.map((pod) => ({
       name: pod.metadata.name,
-      machine: (pod.spec?.nodeName as string | undefined) ?? '',
+      kubeNode: (pod.spec?.nodeName as string | undefined) ?? '',
       ready: podIsReady(pod),
     }));
   });

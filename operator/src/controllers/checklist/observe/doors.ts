@@ -18,27 +18,27 @@ export interface DoorAddress {
 
 /** Reads a gateway's evidence, status and metrics concurrently. */
 export async function askDoor(
-  doors: DoorClient,
+  gateways: DoorClient,
   readings: Readings,
   { name, pod, target }: DoorAddress,
 ): Promise<DoorSeen> {
   const [evidence, status, metrics] = await Promise.all([
-    readings.look(`evidence ${pod}`, () => doors.evidence(target)),
-    readings.look(`status ${pod}`, () => doors.status(target)),
-    readings.look(`metrics ${pod}`, async () => metricsSeen(await doors.metrics(target))),
+    readings.look(`evidence ${pod}`, () => gateways.evidence(target)),
+    readings.look(`status ${pod}`, () => gateways.status(target)),
+    readings.look(`metrics ${pod}`, async () => metricsSeen(await gateways.metrics(target))),
   ]);
   return { name, evidence, status, metrics };
 }
 
 /** Reads a Tessera sidecar's evidence and status. Its status has a different shape from a gateway's. */
 export async function askCompanion(
-  doors: DoorClient,
+  gateways: DoorClient,
   readings: Readings,
   { pod, target }: DoorAddress,
 ): Promise<{ evidence: Reading<Evidence>; status: Reading<ManagerStatus> }> {
   const [evidence, status] = await Promise.all([
-    readings.look(`evidence ${pod}`, () => doors.evidence(target)),
-    readings.look(`status ${pod}`, async () => (await doors.status(target)) as unknown as ManagerStatus),
+    readings.look(`evidence ${pod}`, () => gateways.evidence(target)),
+    readings.look(`status ${pod}`, async () => (await gateways.status(target)) as unknown as ManagerStatus),
   ]);
   return { evidence, status };
 }

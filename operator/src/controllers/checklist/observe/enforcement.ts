@@ -85,7 +85,7 @@ function attemptsOf({ nodes, tesseras }: Pick<Seen, 'nodes' | 'tesseras'>, egres
   const pods = [...nodes, ...tesseras.flatMap(({ namespace, pods }) => pods.map((pod) => ({ ...pod, namespace })))];
   return pods
     .filter((pod) => !isTransient(pod))
-    .flatMap(({ namespace, name, egress, outsider }) => [
+    .flatMap(({ namespace, name, egress, ingressProbe }) => [
       ...(egress && 'value' in egress ? egress.value : [])
         .filter(({ listed }) => !listed)
         .map(({ what, outcome }) => ({
@@ -93,11 +93,11 @@ function attemptsOf({ nodes, tesseras }: Pick<Seen, 'nodes' | 'tesseras'>, egres
           open: outcome === 'open',
           at: egressAt.getTime(),
         })),
-      ...(outsider && 'value' in outsider ? outsider.value.tries : []).map(({ what }, _, all) => ({
+      ...(ingressProbe && 'value' in ingressProbe ? ingressProbe.value.tries : []).map(({ what }, _, all) => ({
         what: `an unlisted pod reached ${what} (${namespace}/${name})`,
         // A vault's host name may resolve to several addresses.
         open: all.some((one) => one.what === what && one.outcome === 'open'),
-        at: outsider!.at.getTime(),
+        at: ingressProbe!.at.getTime(),
       })),
     ]);
 }

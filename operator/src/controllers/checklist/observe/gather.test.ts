@@ -68,7 +68,7 @@ function cluster(replicas: number, database: object = {}) {
     asked.length = 0;
     return (await lookAtAll()).tesseras[0]!.pods;
   };
-  const lookAtDoors = async () => (await lookAtAll()).signers[0]!.doors.map(({ name }) => name);
+  const lookAtDoors = async () => (await lookAtAll()).signers[0]!.gateways.map(({ name }) => name);
   return { state, asked, look, lookAtDoors, lookAtAll };
 }
 

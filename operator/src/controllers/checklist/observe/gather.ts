@@ -233,7 +233,7 @@ async function observeSigner(
     name,
     organization: declared.spec.organization,
     declared,
-    doors: declared.spec.placement === 'Deployment' ? alone : beside,
+    gateways: declared.spec.placement === 'Deployment' ? alone : beside,
     ...(await observeDatabase(deps, readings, consortium, declared)),
     ...(databasePod === undefined ? {} : { databasePod }),
     ...(databasePod !== undefined && 'value' in databasePod

@@ -63,7 +63,7 @@ describe('a pod observation', () => {
 
   it('includes sidecars, debug containers, Secrets, PVCs and mounts', () => {
     expect(podSeen(pod)).toMatchObject({
-      machine: 'machine',
+      kubeNode: 'machine',
       address: '10.0.0.1',
       qosClass: 'Guaranteed',
       ephemeral: ['debugger'],
@@ -101,19 +101,19 @@ it("reads a volume's region, host or zone from its node affinity", () => {
   });
   expect(volumeSeen('c', object('PersistentVolume', affinity('topology.kubernetes.io/region')))).toMatchObject({
     regions: ['v'],
-    machines: [],
+    kubeNodes: [],
   });
   expect(volumeSeen('c', object('PersistentVolume', affinity('kubernetes.io/hostname')))).toMatchObject({
     regions: [],
-    machines: ['v'],
+    kubeNodes: ['v'],
   });
   // Cloud drivers use their own zone label.
   expect(volumeSeen('c', object('PersistentVolume', affinity('topology.gke.io/zone')))).toMatchObject({
     regions: [],
-    machines: [],
+    kubeNodes: [],
     zones: ['v'],
   });
-  expect(volumeSeen('c', undefined)).toEqual({ claim: 'c', regions: [], machines: [] });
+  expect(volumeSeen('c', undefined)).toEqual({ claim: 'c', regions: [], kubeNodes: [] });
 });
 
 describe('connection probes', () => {

@@ -44,7 +44,7 @@ function turnsOf(seen: Seen) {
     },
   };
   const config = { namespace: 'system', sidecarImage: 'i' };
-  const outsider = new Outsider({ client, config, now: () => new Date(now) } as never, 0);
+  const ingressProbe = new Outsider({ client, config, now: () => new Date(now) } as never, 0);
   return {
     jobs,
     known,
@@ -53,7 +53,7 @@ function turnsOf(seen: Seen) {
     },
     turn: async () => {
       now += 20_000;
-      for (const [uid, reading] of await outsider.turn(seen, ['demo-alpha'])) {
+      for (const [uid, reading] of await ingressProbe.turn(seen, ['demo-alpha'])) {
         if ('error' in reading) throw new Error(reading.error);
         known.set(uid, { at: now, ports: reading.value.tries.map(({ port }) => port) });
       }
@@ -87,7 +87,7 @@ it('probes every pod and vault of a large network before any result expires', as
     if (turn % 10 === 0) network.changePolicy();
     oldest = Math.max(oldest, network.oldest());
   }
-  expect(oldest).toBeLessThan(AGE.outsider);
+  expect(oldest).toBeLessThan(AGE.ingressProbe);
 });
 
 it('watches the NetworkPolicies in the namespace of an in-cluster vault', async () => {
@@ -125,9 +125,9 @@ it("returns a quick Job's result in the same round, and reports a slow Job as ru
           },
   };
   const config = { namespace: 'system', sidecarImage: 'i' };
-  const outsider = new Outsider({ client, config, now: () => NOW } as never, 50);
-  expect((await outsider.turn(goodWorld(), ['demo-alpha'])).size).toBeGreaterThan(0);
-  expect(outsider.isTrying('demo')).toBe(false);
+  const ingressProbe = new Outsider({ client, config, now: () => NOW } as never, 50);
+  expect((await ingressProbe.turn(goodWorld(), ['demo-alpha'])).size).toBeGreaterThan(0);
+  expect(ingressProbe.isTrying('demo')).toBe(false);
   message = undefined;
   const slow = new Outsider({ client, config, now: () => NOW } as never, 50);
   expect((await slow.turn(goodWorld(), ['demo-alpha'])).size).toBe(0);

@@ -145,8 +145,8 @@ export class Outsider {
       image: config.sidecarImage,
       consortium: seen.consortium.name,
     };
-    const outsider = withPodSettings(outsiderJob({ ...plan, targets: all }), config.podDefaults);
-    await client.create(JOBS, outsider, { fieldManager: 'quorum-operator' });
+    const ingressProbe = withPodSettings(outsiderJob({ ...plan, targets: all }), config.podDefaults);
+    await client.create(JOBS, ingressProbe, { fieldManager: 'quorum-operator' });
     state.running = { job, at: now, targets: all };
     state.began = now;
     const trying = new Set(targets.map(({ pod }) => pod));

@@ -23,6 +23,6 @@ export function podsAgain({ informers, now }: Pick<ControllerDeps, 'informers' |
     ...seen,
     nodes: seen.nodes.map((node) => again(node.namespace, node)),
     tesseras: seen.tesseras.map((one) => ({ ...one, pods: one.pods.map((pod) => again(one.namespace, pod)) })),
-    signers: seen.signers.map((one) => ({ ...one, doors: one.doors.map((door) => again(one.namespace, door)) })),
+    signers: seen.signers.map((one) => ({ ...one, gateways: one.gateways.map((door) => again(one.namespace, door)) })),
   };
 }

@@ -55,7 +55,7 @@ export function podSeen(pod: KubeObject): PodSeen {
     ...(metadata.creationTimestamp ? { createdAt: metadata.creationTimestamp } : {}),
     ...(readyAt ? { readyAt } : {}),
     ...(metadata.deletionTimestamp ? { endsAt: metadata.deletionTimestamp } : {}),
-    ...(spec.nodeName ? { machine: spec.nodeName as string } : {}),
+    ...(spec.nodeName ? { kubeNode: spec.nodeName as string } : {}),
     ...(status.podIP ? { address: status.podIP as string } : {}),
     ...(status.qosClass ? { qosClass: status.qosClass as string } : {}),
     containers: containers.map((one) => containerSeen(one, statuses)),

@@ -27,7 +27,7 @@ export type AskReach = (
   targets: readonly { readonly address: string; readonly port: number }[],
 ) => Promise<readonly ReachEvidence[]>;
 
-type Reached = { egress?: Reading<readonly ReachSeen[]>; outsider?: Reading<OutsiderSeen> };
+type Reached = { egress?: Reading<readonly ReachSeen[]>; ingressProbe?: Reading<OutsiderSeen> };
 
 /** Latest egress and ingress probe results, by pod UID. The probes run after a round's other observations. */
 export class Reaches {
@@ -41,8 +41,8 @@ export class Reaches {
 
   of(uid: string): Reached {
     const egress = this.#egress.get(uid);
-    const outsider = this.#outsider.get(uid);
-    return { ...(egress === undefined ? {} : { egress }), ...(outsider === undefined ? {} : { outsider }) };
+    const ingressProbe = this.#outsider.get(uid);
+    return { ...(egress === undefined ? {} : { egress }), ...(ingressProbe === undefined ? {} : { ingressProbe }) };
   }
 
   /** Probes each pod's egress to forbidden and to allowed destinations. */
@@ -115,12 +115,12 @@ export function forbidden(
   const elsewhere = withPods(seen).filter((one) => one.subject.organization !== subject.organization);
   // All pods of a resource share one policy, so one pod per resource is enough.
   const others = [...new Map(elsewhere.map((one) => [one.subject, one])).values()];
-  const doors = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
+  const gateways = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
   const managers = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
   return [
     ...(apiServer === undefined ? [] : [{ what: 'API server', address: apiServer, port: 443 }]),
     { what: 'cloud metadata service', address: '169.254.169.254', port: 80 },
-    ...doors.map(({ subject: { name }, pod }) => ({
+    ...gateways.map(({ subject: { name }, pod }) => ({
       what: `gateway of ${name}`,
       address: pod.address!,
       port: ports.door,

@@ -55,14 +55,14 @@ describe('the payload database', () => {
     const seen = await look({ clusterRef: { name: 'payloads' } });
     expect(asked).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
     expect(seen.database).toMatchObject({
-      value: [{ pod: { machine: 'machine-of-payloads-1' }, volumes: [{ claim: 'payloads-1', regions: ['us'] }] }],
+      value: [{ pod: { kubeNode: 'machine-of-payloads-1' }, volumes: [{ claim: 'payloads-1', regions: ['us'] }] }],
     });
   });
 
   it('is observed through its declared labels in a namespace of the organization', async () => {
     const seen = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
     expect(asked).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
-    expect(seen.database).toMatchObject({ value: [{ pod: { machine: 'machine-of-payloads-1' } }] });
+    expect(seen.database).toMatchObject({ value: [{ pod: { kubeNode: 'machine-of-payloads-1' } }] });
   });
 
   it('is not observed in a foreign namespace or without labels', async () => {

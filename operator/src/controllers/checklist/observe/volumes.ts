@@ -51,7 +51,7 @@ interface Term {
 
 /** Reads the regions, zones and hosts that a volume is bound to from its labels and node affinity. */
 export function volumeSeen(claim: string, volume: KubeObject | undefined): VolumeSeen {
-  if (volume === undefined) return { claim, regions: [], machines: [] };
+  if (volume === undefined) return { claim, regions: [], kubeNodes: [] };
   const terms = (volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []) as Term[];
   const values = (key: string | RegExp) => [
     ...new Set(
@@ -69,7 +69,7 @@ export function volumeSeen(claim: string, volume: KubeObject | undefined): Volum
     claim,
     volume: volume.metadata.name,
     regions: label === undefined ? values(REGION) : [label],
-    machines: values(HOST),
+    kubeNodes: values(HOST),
     ...(zones.length === 0 ? {} : { zones }),
   };
 }
