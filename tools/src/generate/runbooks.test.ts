@@ -2,15 +2,17 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, it } from 'vitest';
+import { HEALTHY_REASONS } from './healthy-reasons.ts';
 import { readRunbooks, reasonsByKind } from './runbooks.ts';
 
 const folder = join(repository, 'docs', 'runbooks');
 const runbooks = readRunbooks(folder);
+const pages = runbooks.map(({ reason }) => reason);
 const linksOf = (text: string) => [...text.matchAll(/\]\(([^)#]+)(#[^)]*)?\)/g)].map(([, target]) => target!);
 const reasons = [...new Set(Object.values(reasonsByKind).flat())].sort();
 
-it('reasons and runbook pages match one to one', () => {
-  expect(runbooks.map(({ reason }) => reason)).toEqual(reasons);
+it('every reason has either a runbook page or a healthy row in the index', () => {
+  expect([...pages, ...Object.keys(HEALTHY_REASONS)].sort()).toEqual(reasons);
 });
 
 it('the scan finds pages that contain links', () => {
@@ -40,5 +42,5 @@ it('every runbook that an operator message links to exists', () => {
     .map((file) => readFileSync(join(repository, 'operator', 'src', file), 'utf8'));
   const named = sources.flatMap((source) => [...source.matchAll(/docs\/runbooks\/([A-Z]\w+)\.md/g)].map(([, n]) => n!));
   expect(named.length).toBeGreaterThan(2);
-  for (const name of named.filter((one) => one !== 'README')) expect(reasons).toContain(name);
+  for (const name of named.filter((one) => one !== 'README')) expect(pages).toContain(name);
 });
