@@ -1,4 +1,4 @@
-/** The audit log can only be added to; checkpoints. Sidecars of the version before go on writing while it is rolled out. */
+/** Makes the audit log append-only, and adds checkpoints. Older gateways can keep writing during a rollout. */
 export const sql = `
 -- 1: the hash is over previous, sequence and entry, line by line. 2: the entry holds all of them, and is hashed as it is.
 ALTER TABLE audit ADD COLUMN format smallint NOT NULL DEFAULT 1;

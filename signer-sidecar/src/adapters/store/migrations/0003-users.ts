@@ -1,4 +1,4 @@
-/** Users and what their passwords open. Everything secret in these tables is encrypted in the HSM process before it gets here. */
+/** Users and their credentials. The HSM process encrypts every secret before it is stored. */
 export const sql = `
 CREATE TABLE organizations (
   name text PRIMARY KEY,

@@ -1,4 +1,4 @@
-/** How a transaction went, and what a private one is sent with. */
+/** Transaction outcomes, and the arguments of private transactions. */
 export const sql = `
 -- When its request was taken (accepted), signed (created_at), taken by a node (sent_at), and ended.
 ALTER TABLE transactions ADD COLUMN accepted_at timestamptz;

@@ -1,4 +1,4 @@
-/** What policies count by the day, and what transactions take from an account until they are mined. */
+/** Daily usage for policy limits, and the funds that unmined transactions reserve. */
 export const sql = `
 -- Wei signed for under a policy, by day; user_key is empty for all users together. Written while the account's row in
 -- nonces is locked.

@@ -1,4 +1,4 @@
-/** Checkpoints of the audit log whose hash a transaction carries. */
+/** Anchors: transactions that carry the hash of an audit checkpoint. */
 export const sql = `
 CREATE TABLE audit_anchors (
   number bigint PRIMARY KEY,

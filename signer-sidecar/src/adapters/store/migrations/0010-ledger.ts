@@ -1,4 +1,4 @@
-/** What the ledger observer keeps: blocks, transactions, events, who may observe, how far it is; and the views that answer questions. */
+/** The ledger's blocks, transactions, events, observer lease and progress, and the views for queries. */
 export const sql = `
 -- One observer an organization. Times are the database's, so that no observer's clock matters.
 CREATE TABLE ledger_lease (

@@ -1,4 +1,4 @@
-/** What the columns of the ledger's views mean, in the database itself: `\d+ ledger_accounts` of psql shows it. */
+/** Column descriptions for the ledger's views, shown by psql's `\d+ ledger_accounts`. */
 const columns: Record<string, Record<string, string>> = {
   ledger_accounts: {
     account: 'Sender. An account that only received is not here.',

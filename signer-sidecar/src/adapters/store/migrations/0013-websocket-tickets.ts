@@ -1,4 +1,4 @@
-/** Tickets, by which WebSockets are opened where a client can set no header. */
+/** Tickets that authenticate WebSocket clients that cannot set a header. */
 export const sql = `
 -- issuer, subject and scopes (separated by spaces) as in the token that asked for it. user_id: absent for who has a token and is not
 -- enrolled. session_id: of the session that was shown with the token. A ticket ends with either. expires_ms: since 1970.

@@ -1,4 +1,4 @@
-/** What policies said, for whoever reads in the audit log by which rule something was signed. */
+/** Policy versions, so that an audit entry can be traced to the rule that allowed it. */
 export const sql = `
 -- Every list of policies that was in force at a door. hash: SHA-256 of document, canonical JSON.
 CREATE TABLE policies (

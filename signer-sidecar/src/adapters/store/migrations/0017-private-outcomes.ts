@@ -1,4 +1,4 @@
-/** Tells outcomes of private transactions that a party reported from those that any node reported. */
+/** Distinguishes private transaction outcomes that a party node reported from those that any node reported. */
 export const sql = `
 -- The receipt's status as a node with the transaction's Tessera reported it; null: not asked yet. Gateways of earlier versions write
 -- receipt_status from whichever node they ask, and a node without Tessera reports success for every private transaction.

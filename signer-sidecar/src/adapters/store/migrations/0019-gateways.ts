@@ -1,4 +1,4 @@
-/** Older gateways ignore the table, and nobody waits for them. */
+/** Registers running gateways. Older gateways ignore the table, so failover checks do not wait for them. */
 export const sql = `
 -- The running gateways, and the database server that each has checked for lost transactions; see signing/nonces/failover.ts.
 CREATE TABLE gateways (
