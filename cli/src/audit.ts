@@ -1,6 +1,5 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { type Anchor, findAnchors } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import type { SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
@@ -11,7 +10,6 @@ import {
   verifyAudit,
 } from '@quorum-operator/common/formats/audit/verify.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { count } from './table.ts';
 
 export interface VerifyArguments {
@@ -108,7 +106,7 @@ async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
 export async function keysOfSigner(client: KubeClient, name: string): Promise<string[]> {
   const [namespace, signer, ...more] = name.split('/');
   if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: expected NAMESPACE/NAME`);
-  const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name: signer });
+  const found = await client.get(HSMSIGNERS, { namespace, name: signer });
   const { service, accounts = [] } = found?.status ?? {};
   // A copy of an imported key could forge checkpoints and reports.
   const keys = [service, ...accounts.filter(({ imported }) => !imported)].flatMap((each) => each?.publicKey ?? []);

@@ -4,7 +4,6 @@ import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness, warnIfStale } from './freshness.ts';
 import { allNamespacesOption } from './namespaces.ts';
@@ -27,11 +26,7 @@ export function renderBackups(backups: readonly QuorumBackup[], namespace?: stri
 }
 
 export function isCurrent({ status }: Pick<QuorumBackup, 'status'>): boolean {
-  return (
-    (status?.conditions as Condition[] | undefined)?.some(
-      ({ type, status: is }) => type === 'BackupsCurrent' && is === 'True',
-    ) === true
-  );
+  return status?.conditions?.some(({ type, status: is }) => type === 'BackupsCurrent' && is === 'True') === true;
 }
 
 /** Whether the last backup succeeded and its restore test skipped no part. */
@@ -40,7 +35,7 @@ export function isProved({ status }: Pick<QuorumBackup, 'status'>): boolean {
 }
 
 function ready({ status }: Pick<QuorumBackup, 'status'>): Condition | undefined {
-  return (status?.conditions as Condition[] | undefined)?.find(({ type }) => type === 'Ready');
+  return status?.conditions?.find(({ type }) => type === 'Ready');
 }
 
 function size(bytes: number): string {
@@ -69,7 +64,7 @@ async function finished(
 ): Promise<QuorumBackup> {
   const end = performance.now() + seconds * 1000;
   for (;;) {
-    const found = (await client.get<KubeObject>(QUORUMBACKUPS, key)) as unknown as QuorumBackup | undefined;
+    const found = await client.get(QUORUMBACKUPS, key);
     if (!found) throw new Error(`QuorumBackup ${key.namespace}/${key.name} does not exist`);
     if (found.status?.requestHandled === asked && !found.status.running) return found;
     if (performance.now() > end)
@@ -114,8 +109,7 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
     const client = cluster(values);
     try {
       if (first === 'list') {
-        const { items } = await client.list<KubeObject>(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
-        const backups = items as unknown as QuorumBackup[];
+        const { items: backups } = await client.list(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
         const freshness = await readFreshness(client, backups);
         (output === 'json' ? process.stderr : process.stdout).write(renderFreshness(freshness));
         process.stdout.write(

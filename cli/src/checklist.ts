@@ -2,7 +2,6 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import type { SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { keysOfSigner } from './audit.ts';
 import { renderBrief } from './checklist/brief.ts';
 import { renderHtml } from './checklist/html.ts';
@@ -78,7 +77,7 @@ async function read(
 ): Promise<{ reports: ChecklistReport[]; stopped: string | undefined }> {
   const client = cluster(values);
   try {
-    const { items } = await client.listAll<ChecklistReport & KubeObject>(CHECKLISTREPORTS);
+    const { items } = await client.listAll(CHECKLISTREPORTS);
     const found = items.filter(({ metadata }) => name === undefined || metadata.name === name);
     if (found.length > 0) {
       const { operator } = await readFreshness(client, (await listReadable(client, CONSORTIUMS)).items);

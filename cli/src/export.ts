@@ -1,11 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable, type ValuesOf } from './command-line.ts';
 import { exportAccounts } from './export/accounts.ts';
 import { besuGenesis } from './export/besu-genesis.ts';
@@ -138,8 +135,6 @@ async function writeGenesis(folder: ExportFolder, genesis: string, tell: (words:
   }
 }
 
-type Data = KubeObject & { data?: Record<string, string> };
-
 /** Reads the node's genesis (including transitions) and the member directory from the cluster. */
 async function declared(values: Values): Promise<{ genesis?: string | undefined; members?: unknown }> {
   const file = values['genesis-file'];
@@ -147,13 +142,13 @@ async function declared(values: Values): Promise<{ genesis?: string | undefined;
   const { node: name, namespace } = values;
   if (name === undefined || namespace === undefined) return {};
   const client = cluster(values);
-  const node = await client.get<QuorumNode & KubeObject>(QUORUMNODES, { namespace, name });
+  const node = await client.get(QUORUMNODES, { namespace, name });
   if (!node) throw new Error(`QuorumNode ${namespace}/${name} does not exist`);
   const network = node.spec.consortiumRef.name;
-  const consortium = await client.get<Consortium & KubeObject>(CONSORTIUMS, { name: network });
+  const consortium = await client.get(CONSORTIUMS, { name: network });
   const given = consortium?.status?.chainConfiguration?.configMap ?? `${network}-genesis`;
   const [genesis, members] = await Promise.all(
-    [given, `${network}-members`].map((one) => client.get<Data>(CONFIGMAPS, { namespace, name: one })),
+    [given, `${network}-members`].map((one) => client.get(CONFIGMAPS, { namespace, name: one })),
   );
   const directory = members?.data?.['members.json'];
   return {

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { missingRight } from './rights.ts';
 import { age } from './table.ts';
 
@@ -49,7 +49,7 @@ export async function operatorState(
   }
 }
 
-async function readLeases(client: LeaseReader, namespaces: readonly string[]): Promise<KubeObject[]> {
+async function readLeases(client: LeaseReader, namespaces: readonly string[]): Promise<Lease[]> {
   if (namespaces.length === 0)
     return (await client.list(LEASES, { fieldSelector: `metadata.name=${LEASE_NAME}` })).items;
   // After a reinstallation, some status may still name the earlier namespace, where the permission is gone.
@@ -62,11 +62,11 @@ async function readLeases(client: LeaseReader, namespaces: readonly string[]): P
   return leases;
 }
 
-function renewedAt({ spec }: KubeObject): number {
+function renewedAt({ spec }: Lease): number {
   return Date.parse(spec?.renewTime ?? '') || 0;
 }
 
-function isCurrent(lease: KubeObject, now: Date): boolean {
+function isCurrent(lease: Lease, now: Date): boolean {
   const { holderIdentity, leaseDurationSeconds = 0 } = lease.spec ?? {};
   return Boolean(holderIdentity) && Math.abs(now.getTime() - renewedAt(lease)) <= leaseDurationSeconds * 1000;
 }
@@ -80,7 +80,7 @@ function withoutLease(namespaces: readonly string[]): OperatorState {
       };
 }
 
-function whyStopped(lease: KubeObject, now: Date): string {
+function whyStopped(lease: Lease, now: Date): string {
   const { namespace, name } = lease.metadata;
   const since =
     renewedAt(lease) > 0 && renewedAt(lease) < now.getTime() ? age(new Date(renewedAt(lease)), now) : undefined;

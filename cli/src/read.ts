@@ -39,14 +39,14 @@ export interface Found<T> {
  */
 export async function listReadable<T extends KubeObject>(
   client: KubeClient,
-  type: ResourceType,
+  type: ResourceType<T>,
   namespaces: readonly string[] = [],
 ): Promise<Found<T>> {
   const places = namespaces.length === 0 || !type.namespaced ? [{}] : namespaces.map((namespace) => ({ namespace }));
   const lists = await Promise.all(
     places.map(async (place): Promise<Found<T>> => {
       try {
-        return { items: (await client.listAll<T>(type, place)).items, missing: [] };
+        return { items: (await client.listAll(type, place)).items, missing: [] };
       } catch (error) {
         const right = missingRight(error);
         if (right === undefined) throw error;
@@ -63,10 +63,10 @@ export async function listReadable<T extends KubeObject>(
  */
 export async function readNetwork(client: KubeClient, namespaces: readonly string[] = []): Promise<NetworkState> {
   const [consortiums, quorumNodes, tesseraNodes, hsmSigners] = await Promise.all([
-    listReadable<Consortium & KubeObject>(client, CONSORTIUMS),
-    listReadable<QuorumNode & KubeObject>(client, QUORUMNODES, namespaces),
-    listReadable<TesseraNode & KubeObject>(client, TESSERANODES, namespaces),
-    listReadable<HsmSigner & KubeObject>(client, HSMSIGNERS, namespaces),
+    listReadable(client, CONSORTIUMS),
+    listReadable(client, QUORUMNODES, namespaces),
+    listReadable(client, TESSERANODES, namespaces),
+    listReadable(client, HSMSIGNERS, namespaces),
   ]);
   return {
     consortiums: consortiums.items,
@@ -79,7 +79,7 @@ export async function readNetwork(client: KubeClient, namespaces: readonly strin
 
 /** Reads each ChecklistReport's heartbeat, keyed by Consortium name. Empty if the user may not list reports. */
 export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMap<string, Kept>> {
-  const { items } = await listReadable<ChecklistReport & KubeObject>(client, CHECKLISTREPORTS);
+  const { items } = await listReadable(client, CHECKLISTREPORTS);
   return new Map(
     items.map(({ metadata, generatedAt, heartbeatSeconds }) => [metadata.name, { generatedAt, heartbeatSeconds }]),
   );

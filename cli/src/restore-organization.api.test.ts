@@ -11,6 +11,7 @@ import { CONFIGMAPS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import {
   prepareCluster,
@@ -34,7 +35,7 @@ const NODES = ['alpha-validator', 'alpha-member'];
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const start = () => startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController]);
 const resource = (name: string) =>
   testMember(consortium, 'QuorumNode', name, { role: name.endsWith('member') ? 'Member' : 'Validator' });
@@ -43,17 +44,17 @@ const identityOf = (name: string) =>
     async () => {
       const status = (await get(QUORUMNODES, name))?.status;
       return status?.address && status.enode && (await get(STATEFULSETS, name))
-        ? { address: status.address as string, id: /^enode:..([0-9a-f]+)@/.exec(status.enode)![1] }
+        ? { address: status.address, id: /^enode:..([0-9a-f]+)@/.exec(status.enode)![1] }
         : undefined;
     },
-    `${name} is known by an address`,
+    `${name} has an address`,
     40_000,
   );
 
 /** Writes a backup archive with the organization's node keys, CA and genesis. */
 async function backup(recipient: string): Promise<void> {
-  const wanted: [ResourceType, string][] = [
-    ...NODES.map((name): [ResourceType, string] => [SECRETS, `${name}-nodekey`]),
+  const wanted: [ResourceType<UntypedObject>, string][] = [
+    ...NODES.map((name): [ResourceType<UntypedObject>, string] => [SECRETS, `${name}-nodekey`]),
     [SECRETS, 'organization-ca'],
     [CONFIGMAPS, `${consortium}-genesis`],
   ];
@@ -81,8 +82,9 @@ async function backup(recipient: string): Promise<void> {
 
 /** Deletes the namespace's contents one by one, because a bare API server has no namespace controller. */
 async function lose(): Promise<void> {
-  for (const type of [QUORUMNODES, STATEFULSETS, SECRETS, CONFIGMAPS]) {
-    for (const { metadata } of (await client.list<KubeObject>(type, { namespace })).items) {
+  const types: ResourceType[] = [QUORUMNODES, STATEFULSETS, SECRETS, CONFIGMAPS];
+  for (const type of types) {
+    for (const { metadata } of (await client.list(type, { namespace })).items) {
       const key = { namespace, name: metadata.name };
       if (metadata.finalizers) await client.patch(type, key, { metadata: { finalizers: null } });
       await client.delete(type, key, {});

@@ -16,6 +16,7 @@ import { type ChainCopy, copyChain } from '@quorum-operator/common/formats/backu
 import { store } from '@quorum-operator/common/formats/backup/destination.ts';
 import { VolumeDestination } from '@quorum-operator/common/formats/backup/volume.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -120,7 +121,7 @@ const run = async (...args: string[]) => {
   return { code, text: said.join('\n') };
 };
 const get = (kind: 'Secret' | 'ConfigMap', name: string) =>
-  client.get(kind === 'Secret' ? SECRETS : CONFIGMAPS, { namespace, name });
+  client.get<Secret | ConfigMap>(kind === 'Secret' ? SECRETS : CONFIGMAPS, { namespace, name });
 
 describe('kubectl quorum restore', () => {
   it('lists backups newest first, and resolves "last" to the newest verified backup', async () => {

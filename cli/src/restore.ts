@@ -1,6 +1,7 @@
 /**
  * `kubectl quorum restore`: decrypts and verifies a backup on the workstation, and extracts or applies its contents.
  */
+
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -15,8 +16,9 @@ import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest, Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
 import { decodeSecret } from '@quorum-operator/common/formats/secret-file.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
 import { bucketOptions, openPlace } from './restore-place.ts';
@@ -88,6 +90,8 @@ async function writeTo(folder: string): Promise<(file: TarFile) => Promise<void>
   };
 }
 
+type BackupObject = Secret | ConfigMap;
+
 interface Target {
   readonly kubeconfig?: string | undefined;
   readonly context?: string | undefined;
@@ -98,8 +102,8 @@ interface Target {
  * Whether the operator has recreated this ConfigMap while preparing the namespace of a lost organization. The member
  * directory and an identical genesis do not block a restore; a different genesis does.
  */
-function madeAgain(object: KubeObject, live: KubeObject): boolean {
-  if (object.kind !== 'ConfigMap') return false;
+function madeAgain(object: BackupObject, live: BackupObject): boolean {
+  if (object.kind !== 'ConfigMap' || live.kind !== 'ConfigMap') return false;
   const consortium = object.metadata.labels?.[labels.consortium];
   const isDirectory = consortium !== undefined && object.metadata.name === objectNames.members(consortium);
   return (
@@ -109,17 +113,17 @@ function madeAgain(object: KubeObject, live: KubeObject): boolean {
 }
 
 /** Once the CA Secret exists, the operator prepares the namespace and generates any keys that are still missing. */
-function isAuthority({ kind, metadata }: KubeObject): boolean {
+function isAuthority({ kind, metadata }: BackupObject): boolean {
   return kind === 'Secret' && metadata.name === objectNames.organizationCa;
 }
 
 /** Creates the objects, the CA last. @throws Error before creating anything if an object already exists */
 export async function apply(
-  objects: readonly KubeObject[],
+  objects: readonly BackupObject[],
   wanted: readonly string[],
   { kubeconfig, context, namespace }: Target,
 ): Promise<string[]> {
-  const idOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+  const idOf = ({ kind, metadata }: BackupObject) => `${kind}/${metadata.name}`;
   const unknown = wanted.filter((id) => !objects.some((object) => idOf(object) === id));
   if (unknown.length > 0)
     throw new Error(`the backup does not contain ${unknown.join(', ')}. It contains ${objects.map(idOf).join(', ')}`);
@@ -128,8 +132,8 @@ export async function apply(
     .map((object) => ({ ...object, metadata: { ...object.metadata, ...(namespace ? { namespace } : {}) } }));
   const client = cluster({ kubeconfig, context });
   try {
-    const typeOf = ({ kind }: KubeObject) => (kind === 'Secret' ? SECRETS : CONFIGMAPS);
-    const keyOf = ({ metadata }: KubeObject) => ({ namespace: metadata.namespace!, name: metadata.name });
+    const typeOf = ({ kind }: BackupObject): ResourceType<BackupObject> => (kind === 'Secret' ? SECRETS : CONFIGMAPS);
+    const keyOf = ({ metadata }: BackupObject) => ({ namespace: metadata.namespace!, name: metadata.name });
     const found = await Promise.all(chosen.map((object) => client.get(typeOf(object), keyOf(object))));
     const isMadeAgain = chosen.map((object, index) => found[index] !== undefined && madeAgain(object, found[index]));
     const there = chosen.filter((_, index) => found[index] !== undefined && !isMadeAgain[index]).map(idOf);
@@ -216,7 +220,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     if (wanted.length > 0 && !values.apply) throw new Error('OBJECT needs --apply');
     const name = await nameOf(place, asked);
     const identities = readIdentities(values.identity);
-    const objects: KubeObject[] = [];
+    const objects: BackupObject[] = [];
     const write = values.to === undefined ? undefined : await writeTo(values.to);
     // Files extracted before an error cannot be trusted.
     const discard = (error: unknown): never => {

@@ -3,7 +3,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { type Freshness, isOutdated, readFreshness, renderFreshness } from './freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from './namespaces.ts';
@@ -117,8 +117,8 @@ async function read(
   namespaces: readonly string[],
 ): Promise<RolloutState> {
   const [consortiums, nodes] = await Promise.all([
-    listReadable<Consortium & KubeObject>(client, CONSORTIUMS),
-    listReadable<QuorumNode & KubeObject>(client, QUORUMNODES, namespaces),
+    listReadable(client, CONSORTIUMS),
+    listReadable(client, QUORUMNODES, namespaces),
   ]);
   // A partial result would look like a completed rollout.
   const missing = [...consortiums.missing, ...nodes.missing];

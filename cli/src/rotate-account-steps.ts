@@ -70,8 +70,10 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
     if (!open) return { id, title, state: 'later' };
     const { done, detail, patch } = look(signer, rotation);
     open = done;
-    const said = detail === undefined ? {} : { detail };
-    return done ? { id, title, state: 'done', ...said } : { id, title, state: 'now', ...said, ...(patch && { patch }) };
+    const optionalDetail = detail === undefined ? {} : { detail };
+    return done
+      ? { id, title, state: 'done', ...optionalDetail }
+      : { id, title, state: 'now', ...optionalDetail, ...(patch && { patch }) };
   });
 }
 
@@ -177,11 +179,11 @@ function verified(signer: HsmSigner, { to }: Rotation): Found {
   };
 }
 
-function moved(signer: HsmSigner, { from, moved: said, holdings }: Rotation): Found {
+function moved(signer: HsmSigner, { from, moved: confirmed, holdings }: Rotation): Found {
   if (signer.spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const left = holdings === undefined ? [] : remaining(holdings);
   if (left.length > 0) return { done: false, detail: `${account(signer, from)?.address} still has ${left.join(', ')}` };
-  if (said) return { done: true };
+  if (confirmed) return { done: true };
   return {
     done: false,
     detail:

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
@@ -77,7 +77,7 @@ const atTheDoor = () => [
   ...['--ca-file', pki.file('organization-ca.crt'), '--token-file', join(folder, 'jwt')],
 ];
 
-const get = async () => (await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name }))!;
+const get = async () => (await client.get(HSMSIGNERS, { namespace, name }))!;
 
 /** Simulates a reconcile: reports an account for each key, and the policies that the gateways have loaded. */
 async function operatorLooks(verified = true): Promise<void> {
@@ -100,20 +100,23 @@ async function operatorLooks(verified = true): Promise<void> {
 }
 
 test('rotates an account step by step', async () => {
-  await client.create(HSMSIGNERS, {
-    apiVersion: 'quorum-operator.io/v1alpha1',
-    kind: 'HsmSigner',
-    metadata: { name, namespace },
-    spec: {
-      consortiumRef: { name: 'demo' },
-      organization: 'alpha',
-      environment: 'Development',
-      issuers: [{ issuer: 'https://login.alpha.example', jwksConfigMapRef: { name: 'jwks', key: 'jwks.json' } }],
-      database: { embedded: {} },
-      keys: [{ name: 'default' }],
-      policies: [{ name: 'payments', accounts: ['default'], everyone: true }],
-    },
-  } as KubeObject);
+  await client.create(
+    HSMSIGNERS,
+    partial<HsmSigner>({
+      apiVersion: 'quorum-operator.io/v1alpha1',
+      kind: 'HsmSigner',
+      metadata: { name, namespace },
+      spec: {
+        consortiumRef: { name: 'demo' },
+        organization: 'alpha',
+        environment: 'Development',
+        issuers: [{ issuer: 'https://login.alpha.example', jwksConfigMapRef: { name: 'jwks', key: 'jwks.json' } }],
+        database: { embedded: {} },
+        keys: [{ name: 'default' }],
+        policies: [{ name: 'payments', accounts: ['default'], everyone: true }],
+      },
+    }),
+  );
   await operatorLooks();
 
   const first = await run('--check');

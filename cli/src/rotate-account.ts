@@ -10,8 +10,6 @@ import { type Holdings, isComplete, type Rotation, rotationSteps, type Step } fr
 import type { SignerDoor } from './signer-door.ts';
 import { gatewayOptions, withGateway } from './signer-options.ts';
 
-type Signer = HsmSigner & KubeObject;
-
 export const rotateAccount: Runnable = command({
   name: 'rotate account',
   summary: 'Replace an account key of an HsmSigner, and keep the old key for verification',
@@ -72,7 +70,7 @@ Permissions: get on hsmsigners, and patch with --apply. With --token-file, acces
  * Patches the spec only if its generation is unchanged, so concurrent edits are not overwritten. Conflicts caused by
  * the operator's frequent status writes are retried.
  */
-async function declare(client: KubeClient, found: Signer, patch: object): Promise<void> {
+async function declare(client: KubeClient, found: HsmSigner, patch: object): Promise<void> {
   const { name, namespace, generation } = found.metadata;
   for (let live = found; live.metadata.generation === generation; live = await read(client, namespace!, name)) {
     const guarded = { metadata: { resourceVersion: live.metadata.resourceVersion }, ...patch };
@@ -88,8 +86,8 @@ async function declare(client: KubeClient, found: Signer, patch: object): Promis
   );
 }
 
-async function read(client: KubeClient, namespace: string, name: string): Promise<Signer> {
-  const found = await client.get<Signer>(HSMSIGNERS, { namespace, name });
+async function read(client: KubeClient, namespace: string, name: string): Promise<HsmSigner> {
+  const found = await client.get(HSMSIGNERS, { namespace, name });
   if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
   return found;
 }
@@ -169,7 +167,7 @@ export async function unfinished(door: Pick<SignerDoor, 'call'>, address: string
 
 const json = (steps: readonly Step[]) => `${JSON.stringify({ complete: isComplete(steps), steps }, null, 2)}\n`;
 
-function render(signer: Signer, steps: readonly Step[], how: 'own' | 'repository' | 'applied' | 'waiting'): string {
+function render(signer: HsmSigner, steps: readonly Step[], how: 'own' | 'repository' | 'applied' | 'waiting'): string {
   const lines = steps.map(({ state, title, detail }, index) => {
     const said = detail === undefined ? '' : `\n           ${detail}`;
     return `  ${state.padEnd(5)}  ${index + 1}. ${title}${said}`;
@@ -186,7 +184,7 @@ function render(signer: Signer, steps: readonly Step[], how: 'own' | 'repository
   return `${[...lines, ...(next.length === 0 ? [] : ['', ...next])].join('\n')}\n`;
 }
 
-function change({ metadata }: Signer, patch: object, repository: boolean): string {
+function change({ metadata }: HsmSigner, patch: object, repository: boolean): string {
   const where = repository
     ? 'Make this change in the repository that manages the HsmSigner'
     : 'Next, make this change in the HsmSigner manifest, or run the command with --apply';

@@ -1,8 +1,10 @@
 /** Tests the command against a real API server. The test writes the status in place of the operator. */
 
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { rotate } from './rotate.ts';
@@ -13,18 +15,21 @@ let client: KubeClient;
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, namespace);
-  await client.create(TESSERANODES, {
-    apiVersion: 'quorum-operator.io/v1alpha1',
-    kind: 'TesseraNode',
-    metadata: { name, namespace },
-    spec: {
-      consortiumRef: { name: 'demo' },
-      organization: 'alpha',
-      environment: 'Development',
-      keys: [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }],
-      database: { embedded: {} },
-    },
-  });
+  await client.create(
+    TESSERANODES,
+    partial<TesseraNode>({
+      apiVersion: 'quorum-operator.io/v1alpha1',
+      kind: 'TesseraNode',
+      metadata: { name, namespace },
+      spec: {
+        consortiumRef: { name: 'demo' },
+        organization: 'alpha',
+        environment: 'Development',
+        keys: [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }],
+        database: { embedded: {} },
+      },
+    }),
+  );
 });
 
 afterAll(() => client?.close());

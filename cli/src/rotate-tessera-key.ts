@@ -1,7 +1,6 @@
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import {
   generationOf,
   isRotatable,
@@ -72,7 +71,7 @@ async function waitFor(
 }
 
 async function read(client: KubeClient, key: { namespace: string; name: string }): Promise<TesseraNode> {
-  const found = await client.get<TesseraNode & KubeObject>(TESSERANODES, key);
+  const found = await client.get(TESSERANODES, key);
   if (!found) throw new Error(`TesseraNode ${key.namespace}/${key.name} does not exist`);
   return found;
 }

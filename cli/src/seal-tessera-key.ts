@@ -1,6 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { type TesseraNode, tesseraKeyName } from '@quorum-operator/common/api/tessera-node.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { baseSecretName } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import type { TesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
 import { sealedKeySecret } from '@quorum-operator/operator/domain/tessera/secrets.ts';
@@ -20,7 +20,7 @@ export interface SealTarget {
  * Builds the Secret that the operator would have created if it had generated this key.
  * @throws Error when the TesseraNode could not use the Secret
  */
-export function sealTesseraKey(target: SealTarget, key: TesseraKey): KubeObject {
+export function sealTesseraKey(target: SealTarget, key: TesseraKey): Secret {
   const { name, namespace, keyName, signer, tessera } = target;
   const { organization, consortiumRef } = signer.spec;
   const signerRef = { name: signer.metadata.name };

@@ -1,9 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
 import { sealTesseraKey } from './seal-tessera-key.ts';
@@ -52,10 +49,10 @@ Permissions: get on hsmsigners and tesseranodes.`,
     const client = cluster(values);
     try {
       const home = values['signer-namespace'] ?? namespace;
-      const signer = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace: home, name: signerName });
+      const signer = await client.get(HSMSIGNERS, { namespace: home, name: signerName });
       if (!signer)
         throw new Error(`HsmSigner ${home}/${signerName} does not exist. Check --signer and --signer-namespace`);
-      const tessera = await client.get<TesseraNode & KubeObject>(TESSERANODES, { namespace, name });
+      const tessera = await client.get(TESSERANODES, { namespace, name });
       const secret = sealTesseraKey({ name, namespace, keyName: values.key, signer, tessera }, pair);
       console.log(JSON.stringify(secret, null, 2));
       return 0;

@@ -1,6 +1,7 @@
 /**
  * Tests the command and its controller against an API server. There is no kubelet, so the test simulates the Job's pod.
  */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +9,9 @@ import { join } from 'node:path';
 import { CONSORTIUMS, HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { CheckProgress, PinOutcome } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import { controllerReference, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { controllerReference, keyOf } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { signerCheckController } from '@quorum-operator/operator/controllers/signer-check/controller.ts';
@@ -94,7 +96,7 @@ function command(...flags: string[]): Promise<{ code: number; stdout: string }> 
 
 const seen = new Set<string>();
 
-async function nextJob(): Promise<KubeObject> {
+async function nextJob(): Promise<Job> {
   const job = await vi.waitUntil(async () => {
     const found = await client.get(JOBS, { namespace, name: 'alpha-signer-check' });
     return found && !seen.has(found.metadata.uid!) && found;
@@ -103,13 +105,13 @@ async function nextJob(): Promise<KubeObject> {
   return job;
 }
 
-const mountedPins = (job: KubeObject): string[] =>
-  job.spec.template.spec.volumes
-    .filter(({ secret }: KubeObject) => secret?.secretName === 'pins')
-    .flatMap(({ secret }: KubeObject) => secret.items.map(({ key }: { key: string }) => key));
+const mountedPins = (job: Job): string[] =>
+  job.spec.template.spec
+    .volumes!.filter(({ secret }) => secret?.secretName === 'pins')
+    .flatMap(({ secret }) => secret!.items!.map(({ key }) => key));
 
 /** Creates the Job's pod, which Pod Security `restricted` must admit, and marks it terminated. */
-async function endPod(job: KubeObject, service: PinOutcome): Promise<void> {
+async function endPod(job: Job, service: PinOutcome): Promise<void> {
   const { metadata, spec } = job.spec.template;
   const own = { ...metadata, name: `check-${seen.size}`, namespace, ownerReferences: [controllerReference(job)] };
   const pod = await client.create(PODS, { apiVersion: 'v1', kind: 'Pod', metadata: own, spec });
@@ -132,7 +134,7 @@ it('lets a user without Secret access run checks, and tries a wrong PIN only onc
   });
   const policy = await client.get(NETWORKPOLICIES, { namespace, name: 'alpha-signer.check' });
   expect(policy?.spec.egress).toMatchObject([{ to: [{ ipBlock: { cidr: '192.0.2.0/28' } }], ports: [{ port: 2223 }] }]);
-  expect(job.spec.template.metadata.labels).toMatchObject(policy?.spec.podSelector.matchLabels);
+  expect(job.spec.template.metadata!.labels).toMatchObject(policy!.spec.podSelector!.matchLabels!);
   await operator.stop();
   await endPod(job, 'refused');
   operator = await start();
@@ -163,13 +165,13 @@ const nightly = it.skipIf(process.env.QUORUM_NIGHTLY !== '1');
 
 nightly('a deleted Job is not created again, and its PINs count as tried (QUORUM_NIGHTLY=1)', async () => {
   await setPins({ 'account-pin': 'same', 'service-pin': 'same' });
-  const run = async (end: (job: KubeObject) => Promise<unknown>) => {
+  const run = async (end: (job: Job) => Promise<unknown>) => {
     const running = command();
     const job = await nextJob();
     await end(job);
     return { pins: mountedPins(job), ...(await running) };
   };
-  const remove = (job: KubeObject) => client.delete(JOBS, keyOf(job), { propagationPolicy: 'Background' });
+  const remove = (job: Job) => client.delete(JOBS, keyOf(job), { propagationPolicy: 'Background' });
   expect((await run(remove)).stdout).toMatch(/FAIL +pod +.*?Job .*?deleted.*FAIL +separation +service-pin equals/s);
   expect((await run(remove)).pins).toEqual([]);
   await client.delete(SECRETS, { namespace, name: 'alpha-signer.check-pin' }, {});

@@ -1,12 +1,14 @@
 /** `kubectl quorum signer check`: requests a check Job from the operator and prints its report. */
+
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import { type CheckReport, checkNames } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { cluster } from './options.ts';
 import type { Values } from './signer-options.ts';
 
@@ -39,7 +41,7 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
  * The request is a ConfigMap, not an annotation: a user who may patch an HsmSigner can replace its module, which
  * receives the PINs.
  */
-function checkRequest({ apiVersion, kind, metadata: { name, namespace, uid } }: KubeObject): KubeObject {
+function checkRequest({ apiVersion, kind, metadata: { name, namespace, uid } }: HsmSigner): ConfigMap {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',

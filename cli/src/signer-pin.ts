@@ -1,9 +1,6 @@
-/** Reads the account token's current PIN, for `signer init` and `pin rotate --changed-at-token`. */
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { cluster } from './options.ts';
 import { readSecretFile } from './secrets.ts';
 import { DoorError, type SignerDoor } from './signer-door.ts';
@@ -73,13 +70,10 @@ async function fromSecret(values: Values): Promise<PinSource> {
   if (!name || !namespace)
     throw new Error('init needs --pin-file FILE, or --signer NAME and -n NAMESPACE to read the PIN from its Secret');
   const client = cluster(values);
-  const found = await client.get<HsmSigner & KubeObject>(HSMSIGNERS, { namespace, name });
+  const found = await client.get(HSMSIGNERS, { namespace, name });
   if (found === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
   const secretName = found.spec.token.pinSecretRef?.name ?? `${name}-pin`;
-  const secret = await client.get<KubeObject & { data?: Record<string, string> }>(SECRETS, {
-    namespace,
-    name: secretName,
-  });
+  const secret = await client.get(SECRETS, { namespace, name: secretName });
   const encoded = secret?.data?.['account-pin'];
   if (encoded === undefined)
     throw new Error(`Secret ${namespace}/${secretName} has no key account-pin. Pass the PIN with --pin-file FILE`);

@@ -1,8 +1,13 @@
+import type { Resource } from '@quorum-operator/common/api/common.ts';
+import type { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import type { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { GROUP, labels, VERSION } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { ImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
+import type { ConfigMap, Namespace } from '@quorum-operator/common/kube/manifests.ts';
+import type { z } from 'zod';
 import type { MovingNode, PlacedNode, Placement } from './placement.ts';
 
 /** Destination of the import. */
@@ -24,17 +29,14 @@ export interface Network extends Placement {
   readonly extraArgs: readonly string[];
 }
 
-export interface Manifest {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly labels?: object;
-    readonly annotations?: object;
-  };
-  readonly spec?: object;
-}
+/** The algorithm can be `Unknown`; the plan validates each spec against the schema before it is written. */
+type ConsortiumInput = Omit<z.input<typeof consortiumSpec>, 'consensus'> & {
+  consensus: { algorithm: ImportedGenesis['algorithm'] };
+};
+type QuorumNodeInput = z.input<typeof quorumNodeSpec>;
+type ConsortiumManifest = Resource<'Consortium', ConsortiumInput, never>;
+type QuorumNodeManifest = Resource<'QuorumNode', QuorumNodeInput, never>;
+type Manifest = Namespace | ConfigMap | ConsortiumManifest | QuorumNodeManifest;
 
 export interface ManifestFile {
   readonly name: string;
@@ -60,7 +62,7 @@ export function manifestFiles(target: Target, network: Network): ManifestFile[] 
   const { json } = network.genesis;
   // YAML 1.1, which kubectl reads, treats some non-ASCII characters as line breaks.
   const content = genesisContent({ 'genesis.json': json }, /[^\t\r\n -~]/.test(json) ? 0 : MAX_PLAIN_GENESIS_BYTES);
-  const first = [
+  const first: Manifest[] = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: owner, annotations: NO_PRUNE_MARKS } },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: GENESIS_CONFIG_MAP, namespace }, ...content },
     consortium(target, network, 0),
@@ -74,18 +76,20 @@ export function manifestFiles(target: Target, network: Network): ManifestFile[] 
   ];
 }
 
-function consortium(target: Target, network: Network, movedCount: number): Manifest {
+function consortium(target: Target, network: Network, movedCount: number): ConsortiumManifest {
   const { genesis, networkId, geth, moving, staying } = network;
   const outside: PlacedNode[] = [...moving.slice(movedCount), ...staying];
   const isValidator = ({ role }: PlacedNode): boolean => role === 'Validator';
-  const remote = [...Map.groupBy(outside, (node) => node.organization)].map(([name, nodes]) => ({
-    name,
-    hosted: false,
-    remote: {
-      enodes: nodes.filter((node) => !isValidator(node)).map(({ enode }) => enode),
-      cidrs: [...new Set([...target.cidrs, ...nodes.flatMap(({ cidrs }) => cidrs)])],
-    },
-  }));
+  const remote = [...Map.groupBy(outside, (node) => node.organization)].map(
+    ([name, nodes]): ConsortiumInput['organizations'][number] => ({
+      name,
+      hosted: false,
+      remote: {
+        enodes: nodes.filter((node) => !isValidator(node)).map(({ enode }) => enode),
+        cidrs: [...new Set([...target.cidrs, ...nodes.flatMap(({ cidrs }) => cidrs)])],
+      },
+    }),
+  );
   return {
     apiVersion,
     kind: 'Consortium',
@@ -109,7 +113,8 @@ function consortium(target: Target, network: Network, movedCount: number): Manif
   };
 }
 
-function quorumNode(target: Target, node: MovingNode, extraArgs: readonly string[]): Manifest {
+/** Undefined fields are omitted from the YAML. */
+function quorumNode(target: Target, node: MovingNode, extraArgs: readonly string[]): QuorumNodeManifest {
   return {
     apiVersion,
     kind: 'QuorumNode',
@@ -119,10 +124,10 @@ function quorumNode(target: Target, node: MovingNode, extraArgs: readonly string
       organization: target.organization,
       environment: target.environment,
       role: node.role,
-      ...(target.image && { image: target.image }),
-      ...(node.tessera && { tesseraRef: { name: node.tessera } }),
-      ...(extraArgs.length > 0 && { extraArgs }),
-      adopt: { claimName: node.claimName, ...(target.dataPath && { path: target.dataPath }) },
+      image: target.image || undefined,
+      tesseraRef: node.tessera ? { name: node.tessera } : undefined,
+      extraArgs: extraArgs.length > 0 ? [...extraArgs] : undefined,
+      adopt: { claimName: node.claimName, path: target.dataPath || undefined },
     },
   };
 }

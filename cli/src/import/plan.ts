@@ -148,8 +148,9 @@ function* verdictFindings({ verdicts, effective }: ImportedGenesis, moving: read
 function schemaFindings(files: readonly ManifestFile[]): Finding[] {
   const problems = files
     .flatMap(({ objects }) => objects)
+    .filter((object) => object.kind === 'Consortium' || object.kind === 'QuorumNode')
     .flatMap(({ kind, spec }) => {
-      const issues = spec && (kind === 'Consortium' ? consortiumSpec : quorumNodeSpec).safeParse(spec).error?.issues;
+      const issues = (kind === 'Consortium' ? consortiumSpec : quorumNodeSpec).safeParse(spec).error?.issues;
       return (issues ?? []).map(({ path, message }) => `${kind} ${['spec', ...path].join('.')}: ${message}`);
     });
   return [...new Set(problems)].map((problem) => blocker('manifest-invalid', `The API would reject ${problem}.`));

@@ -1,7 +1,7 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /** Selects the containers whose logs are read. */
 export interface Target {
@@ -44,16 +44,15 @@ export async function sourcesOf(client: KubeClient, target: Target): Promise<Sou
 }
 
 /** Lists a pod's started containers. Init containers are included because native sidecars are among them. */
-function containersOf({ spec, status }: KubeObject): string[] {
-  const names = (list: unknown) => ((list as { name: string }[] | undefined) ?? []).map(({ name }) => name);
+function containersOf({ spec, status }: Pod): string[] {
   const begun = new Set(
     [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
       .filter(({ state }) => state?.waiting === undefined)
-      .map(({ name }: { name: string }) => name),
+      .map(({ name }) => name),
   );
-  return [...names(spec?.initContainers), ...names(spec?.containers)].filter((name) => begun.has(name));
+  return [...(spec.initContainers ?? []), ...spec.containers].map(({ name }) => name).filter((name) => begun.has(name));
 }
 
-function sourceOf({ metadata }: KubeObject, container: string): Source {
+function sourceOf({ metadata }: Pod, container: string): Source {
   return { namespace: metadata.namespace ?? '', pod: metadata.name, container };
 }

@@ -1,10 +1,10 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test } from 'vitest';
 import { gatewayPod } from '../../test/route/organization.ts';
 import { chooseTarget, entrancesOf, type Organization, type Wanted } from './choose.ts';
 
 /** @param clients each `NAMESPACE` or `NAMESPACE:APP` */
-function resource(kind: string, name: string, clients: string[], spec: object = {}): KubeObject {
+function resource(kind: string, name: string, clients: string[], spec: object = {}): UntypedObject {
   const entries = clients.map((client) => {
     const [namespace, app] = client.split(':');
     return { namespace, ...(app && { podSelector: { matchLabels: { app } } }) };
@@ -15,9 +15,9 @@ const signs = { signerRef: { name: 'signer' } };
 const signer = resource('HsmSigner', 'signer', []);
 const validator = (...clients: string[]) => resource('QuorumNode', 'a', clients, { role: 'Validator', ...signs });
 const member = (...clients: string[]) => resource('QuorumNode', 'b', clients, { role: 'Member', ...signs });
-const down = (node: KubeObject): KubeObject => ({ ...node, down: true });
+const down = (node: UntypedObject): UntypedObject => ({ ...node, down: true });
 
-function routes(resources: KubeObject[], given: Partial<Wanted>): string[] {
+function routes(resources: UntypedObject[], given: Partial<Wanted>): string[] {
   const of = (kind: string) => resources.filter((one) => one.kind === kind);
   const pods = resources
     .filter(({ kind, spec }) => kind === 'QuorumNode' || spec.placement === 'Deployment')
@@ -29,7 +29,7 @@ function routes(resources: KubeObject[], given: Partial<Wanted>): string[] {
   );
 }
 
-type Case<Result> = [title: string, resources: KubeObject[], wanted: Partial<Wanted>, result: Result];
+type Case<Result> = [title: string, resources: UntypedObject[], wanted: Partial<Wanted>, result: Result];
 
 test.each<Case<string[]>>([
   ['the only signer, by its Service', [signer, validator('x'), member('x')], {}, ['x > signer.org.svc']],

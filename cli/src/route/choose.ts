@@ -1,8 +1,9 @@
 /** Chooses a gateway, and a relay namespace that its NetworkPolicy admits. No I/O. */
+
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 
 /** The resources in an organization's namespace. */
 export interface Organization {
@@ -10,7 +11,7 @@ export interface Organization {
   readonly signers: readonly HsmSigner[];
   readonly nodes: readonly QuorumNode[];
   /** The pods that have a gateway. */
-  readonly pods: readonly KubeObject[];
+  readonly pods: readonly Pod[];
 }
 
 export interface Wanted {
@@ -31,7 +32,7 @@ export interface Target {
 }
 
 interface Gateway {
-  readonly pod: KubeObject;
+  readonly pod: Pod;
   /** The resource whose `spec.rpc.clients` applies to the pod. */
   readonly owner: HsmSigner | QuorumNode;
   readonly kind: Target['kind'];
@@ -45,19 +46,17 @@ export interface Entrance {
   /** Required by the entry's podSelector. */
   readonly labels: Readonly<Record<string, string>>;
   /** The pod whose image and scheduling settings the relay uses. */
-  readonly gatewayPod: KubeObject;
+  readonly gatewayPod: Pod;
 }
 
 export const serviceHost = (name: string, namespace: string): string => `${name}.${namespace}.svc`;
 
 const nameOf = ({ metadata }: { metadata: { name: string } }): string => metadata.name;
-const labelOf = (pod: KubeObject, key: string): string | undefined => pod.metadata.labels?.[key];
+const labelOf = (pod: Pod, key: string): string | undefined => pod.metadata.labels?.[key];
 
 const isReady = ({ pod }: Gateway): boolean =>
   pod.metadata.deletionTimestamp === undefined &&
-  ((pod.status?.conditions ?? []) as { type: string; status: string }[]).some(
-    ({ type, status }) => type === 'Ready' && status === 'True',
-  );
+  (pod.status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True');
 
 /**
  * Ranks gateways: ready ones first, then members to spare validators, then nodes with Tessera, which have the private

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test } from 'vitest';
 import { gatewayPod } from '../../test/route/organization.ts';
 import { relayJob, relayState } from './relay-job.ts';
@@ -21,12 +22,12 @@ test("the relay inherits the gateway's image and scheduling, but not its identit
   const { metadata, spec } = templateOf({});
   expect(spec).toMatchObject({ ...scheduling, automountServiceAccountToken: false });
   expect(spec.containers).toMatchObject([{ image: 'registry.example/sidecar:1' }]);
-  expect(metadata.labels).toMatchObject({ team: 'ledger', 'app.kubernetes.io/managed-by': 'kubectl-quorum' });
-  expect(Object.keys(metadata.labels).filter((key) => key.startsWith('quorum-operator.io/'))).toEqual([]);
-  expect(metadata.annotations).not.toHaveProperty('role');
+  expect(metadata!.labels).toMatchObject({ team: 'ledger', 'app.kubernetes.io/managed-by': 'kubectl-quorum' });
+  expect(Object.keys(metadata!.labels!).filter((key) => key.startsWith('quorum-operator.io/'))).toEqual([]);
+  expect(metadata!.annotations).not.toHaveProperty('role');
   for (const field of ['priorityClassName', 'serviceAccountName', 'volumes', 'readinessGates'])
     expect(spec).not.toHaveProperty(field);
-  expect(templateOf({}, 'node:24').spec.containers[0].image).toBe('node:24');
+  expect(templateOf({}, 'node:24').spec.containers[0]!.image).toBe('node:24');
 });
 
 test('podSelector labels take precedence, and a readiness gate keeps the relay out of Services', () => {
@@ -46,6 +47,6 @@ test.each([
   [container({ terminated: { exitCode: 128, message: 'no such file' } }), 'failed', 'code 128: no such file'],
   [{ phase: 'Failed', reason: 'Evicted' }, 'failed', 'Evicted'],
 ])('status %j is %s', (status, kind, reason) => {
-  const pod = { metadata: { namespace: 'x' }, spec: templateOf({}).spec, status } as unknown as KubeObject;
+  const pod = partial<Pod>({ metadata: { namespace: 'x' }, spec: templateOf({}).spec, status });
   expect(relayState(pod)).toEqual({ kind, reason: reason && expect.stringContaining(reason) });
 });

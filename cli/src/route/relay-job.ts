@@ -1,7 +1,8 @@
 /** Builds the relay Job and interprets its pod's status. No I/O. */
-import { RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
+
+import { type PodSettings, RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
 import type { Entrance } from './choose.ts';
 
@@ -48,13 +49,13 @@ server.listen(Number(listen), '127.0.0.1', () => console.log(server.address().po
 const RESERVED = new RegExp(reservedPattern(RESERVED_LABELS));
 
 /** @param image defaults to the gateway's image */
-export function relayJob(name: string, entrance: Entrance, image?: string): KubeObject {
+export function relayJob(name: string, entrance: Entrance, image?: string): Job {
   const { spec: gateway, metadata } = entrance.gatewayPod;
-  const containers = [...gateway.containers, ...(gateway.initContainers ?? [])] as { name: string; image: string }[];
+  const containers = [...gateway.containers, ...(gateway.initContainers ?? [])];
   const own = { [labels.name]: 'quorum-relay', [labels.managedBy]: 'kubectl-quorum' };
   // Inherit user-defined labels, such as those that a policy engine requires on every pod.
   const configured = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !RESERVED.test(key)));
-  const container = {
+  const container: Container = {
     name: 'relay',
     image: image ?? containers.find((one) => one.name === 'door')?.image,
     imagePullPolicy: 'IfNotPresent',
@@ -63,8 +64,7 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Kube
     resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { cpu: '1', memory: '128Mi' } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
   };
-  const cached = { matchFields: [{ key: 'metadata.name', operator: 'In', values: [gateway.nodeName] }] };
-  const pod = {
+  const pod: PodSpec = {
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 1,
     automountServiceAccountToken: false,
@@ -76,16 +76,12 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Kube
       ...(image && { runAsUser: 10100 }),
     },
     // The gateway's Kubernetes node has the image, so no pull is needed there.
-    ...(gateway.nodeName && {
-      affinity: {
-        nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: cached }] },
-      },
-    }),
+    ...(gateway.nodeName && { affinity: preferNode(gateway.nodeName) }),
     // A pod with an application's labels must never be Ready, or the application's Services would send it traffic.
     ...(Object.keys(entrance.labels).length > 0 && { readinessGates: [{ conditionType: `${GROUP}/never` }] }),
     containers: [container],
   };
-  const job = {
+  const job: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: { name, namespace: entrance.namespace, labels: { ...configured, ...own } },
@@ -96,15 +92,26 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Kube
       template: { metadata: { labels: { ...own, ...entrance.labels } }, spec: pod },
     },
   };
-  const { nodeSelector, tolerations, imagePullSecrets } = gateway;
+  // The API server has validated these fields. Its types have plain strings where PodSettings has enums.
+  const { nodeSelector, tolerations, imagePullSecrets } = gateway as PodSettings;
   return withPodSettings(job, { labels: configured, nodeSelector, tolerations, imagePullSecrets });
+}
+
+function preferNode(name: string): Affinity {
+  return {
+    nodeAffinity: {
+      preferredDuringSchedulingIgnoredDuringExecution: [
+        { weight: 100, preference: { matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] } },
+      ],
+    },
+  };
 }
 
 export type RelayState = { kind: 'running' } | { kind: 'starting' | 'failed'; reason: string };
 
 const PULL_FAILED = /^(ImagePullBackOff|ErrImageNeverPull|InvalidImageName)$/;
 
-export function relayState({ metadata, spec, status }: KubeObject): RelayState {
+export function relayState({ metadata, spec, status }: Pod): RelayState {
   const { running, waiting, terminated } = status?.containerStatuses?.[0]?.state ?? {};
   const failed = (reason: string): RelayState => ({ kind: 'failed', reason });
   if (terminated)
@@ -112,13 +119,12 @@ export function relayState({ metadata, spec, status }: KubeObject): RelayState {
   if (metadata.deletionTimestamp) return failed('its pod was deleted');
   if (status?.phase === 'Failed') return failed(status.message ?? status.reason ?? 'its pod failed');
   if (running) return { kind: 'running' };
-  if (PULL_FAILED.test(waiting?.reason)) {
-    const secrets = ((spec.imagePullSecrets ?? []) as { name: string }[]).map(({ name }) => name).join(', ');
+  if (waiting?.reason && PULL_FAILED.test(waiting.reason)) {
+    const secrets = (spec.imagePullSecrets ?? []).map(({ name }) => name).join(', ');
     const remedy = secrets ? `Create the pull Secret ${secrets} in namespace ${metadata.namespace}, or give` : 'Give';
-    return failed(`image ${spec.containers[0].image} cannot be pulled (${waiting.message}). ${remedy} --relay-image`);
+    return failed(`image ${spec.containers[0]?.image} cannot be pulled (${waiting.message}). ${remedy} --relay-image`);
   }
-  if (/^Create\w+Error$/.test(waiting?.reason)) return failed(waiting.message ?? waiting.reason);
-  const conditions = (status?.conditions ?? []) as { reason?: string; message?: string }[];
-  const unschedulable = conditions.find(({ reason }) => reason === 'Unschedulable')?.message;
+  if (waiting?.reason && /^Create\w+Error$/.test(waiting.reason)) return failed(waiting.message ?? waiting.reason);
+  const unschedulable = status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.message;
   return { kind: 'starting', reason: unschedulable ?? waiting?.message ?? waiting?.reason ?? 'its pod is pending' };
 }

@@ -1,11 +1,12 @@
 /** A relay pod that lives as long as the command: created, renewed, replaced when it is lost, and deleted. */
+
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeApiError, type KubeClient, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CORE_EVENTS, JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { failure } from './agent.ts';
 import type { Entrance } from './choose.ts';
 import { portForward } from './port-forward.ts';
@@ -108,14 +109,14 @@ export class Relay {
    * Extends the Job's deadline. After a failure the next renewal retries, and the next connection replaces a missing
    * Job.
    */
-  #renew({ metadata: { name, creationTimestamp } }: KubeObject): void {
+  #renew({ metadata: { name, creationTimestamp } }: Job): void {
     const { client } = this.#settings;
     const age = Math.max(0, Math.ceil((client.clock.now().getTime() - Date.parse(creationTimestamp!)) / 1000));
     const patch = { spec: { activeDeadlineSeconds: age + LEASE_SECONDS } };
     client.patch(JOBS, { namespace: this.#namespace, name }, patch, { fieldManager: 'kubectl-quorum' }).catch(() => {});
   }
 
-  async #waitForPod({ metadata: { name, uid } }: KubeObject): Promise<string> {
+  async #waitForPod({ metadata: { name, uid } }: Job): Promise<string> {
     const began = performance.now();
     const failed = (reason: string): Error => new Error(`relay ${this.#namespace}/${name} did not start: ${reason}`);
     for (let seen = false; ; await this.#pause()) {
@@ -140,7 +141,7 @@ export class Relay {
     return events?.items.at(-1)?.message;
   }
 
-  async #pods(selector: { labelSelector?: string; fieldSelector?: string }): Promise<KubeObject[]> {
+  async #pods(selector: { labelSelector?: string; fieldSelector?: string }): Promise<Pod[]> {
     const options = { namespace: this.#namespace, signal: this.#closed.signal, ...selector };
     return (await this.#settings.client.list(PODS, options)).items;
   }

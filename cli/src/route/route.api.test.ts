@@ -2,6 +2,7 @@
  * Uses a real API server with RBAC and Pod Security. The kubelet and the gateway are stand-ins; e2e/scenarios/network
  * uses real ones.
  */
+
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,8 +15,9 @@ import { text } from 'node:stream/consumers';
 import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { ConfigMap, Job } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
@@ -53,7 +55,7 @@ async function renewCa(name = `signer.${namespace}.svc`): Promise<{ cert: string
   const issued = await issueCertificate({ ...valid, authority, dnsNames: [name], usages: ['server'] });
   const tls = { cert: issued.certificatePem, key: issued.keyPem };
   gateway.setSecureContext(tls);
-  const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'organization-ca', namespace } };
+  const map: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'organization-ca', namespace } };
   await client.apply(CONFIGMAPS, { ...map, data: { 'ca.crt': authority.certificatePem } }, { fieldManager: 'test' });
   return { ...tls, ca: authority.certificatePem };
 }
@@ -69,7 +71,7 @@ async function echo({ url, agent }: Route, body = 'hello', path = '/'): Promise<
   return text(response);
 }
 
-const jobs = async (): Promise<KubeObject[]> => (await client.list(JOBS, { namespace: clients })).items;
+const jobs = async (): Promise<Job[]> => (await client.list(JOBS, { namespace: clients })).items;
 const idle = ({ agent }: Route) =>
   eventually(() => Object.keys({ ...agent.sockets, ...agent.freeSockets }).length === 0, 'no connection');
 
@@ -122,7 +124,7 @@ test("reaches the signer from a namespace alone, renews the Job's deadline, and 
   expect(route).toMatchObject({ url: `https://signer.${namespace}.svc:8443`, signer: 'signer' });
   const large = 'x'.repeat(2 ** 21);
   expect((await echo(route, large)).length).toBe(large.length);
-  await eventually(async () => (await jobs())[0]!.spec.activeDeadlineSeconds > LEASE_SECONDS, 'a later deadline');
+  await eventually(async () => (await jobs())[0]!.spec.activeDeadlineSeconds! > LEASE_SECONDS, 'a later deadline');
   expect(await jobs()).toMatchObject([{ spec: { ttlSecondsAfterFinished: 0 } }]);
   await route.close();
   expect(await jobs()).toEqual([]);

@@ -2,14 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import type { Agent } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError, KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { accessOf } from '../options.ts';
 import { explain } from '../rights.ts';
 import {
@@ -205,8 +202,8 @@ class OpenRoute {
     const namespace = this.#values.namespace!;
     const labelSelector = `${labels.managedBy}=${MANAGED_BY},${labels.component} in (node,signer)`;
     const [signers, nodes, pods] = await Promise.all([
-      this.#client.listAll<HsmSigner & KubeObject>(HSMSIGNERS, { namespace }),
-      this.#client.listAll<QuorumNode & KubeObject>(QUORUMNODES, { namespace }),
+      this.#client.listAll(HSMSIGNERS, { namespace }),
+      this.#client.listAll(QUORUMNODES, { namespace }),
       this.#client.listAll(PODS, { namespace, labelSelector }),
     ]).catch((error: unknown) => this.#refused(error, FIND_GATEWAY));
     const organization = { namespace, signers: signers.items, nodes: nodes.items, pods: pods.items };

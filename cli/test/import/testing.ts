@@ -1,10 +1,12 @@
 /** Runs `import plan` in tests and reads back what it wrote. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ConsortiumSpec, consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { type QuorumNodeSpec, quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { configMapFile, decodeGenesisFile } from '@quorum-operator/common/ethereum/genesis-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { importCommand } from '../../src/import/command.ts';
@@ -32,13 +34,13 @@ export function readManifests(
   directory: string,
   file: string,
 ): {
-  objects: KubeObject[];
+  objects: UntypedObject[];
   consortium: ConsortiumSpec;
   node: QuorumNodeSpec | undefined;
   genesis: string | undefined;
 } {
   const documents = parseAllDocuments(readFileSync(join(directory, file), 'utf8'), { version: '1.1' });
-  const objects = documents.map((document) => document.toJS() as KubeObject);
+  const objects = documents.map((document) => document.toJS() as UntypedObject);
   const [consortium, node, configMap] = ['Consortium', 'QuorumNode', 'ConfigMap'].map((name) =>
     objects.find(({ kind }) => kind === name),
   );
@@ -46,6 +48,6 @@ export function readManifests(
     objects,
     consortium: consortiumSpec.parse(consortium?.spec),
     node: node && quorumNodeSpec.parse(node.spec),
-    genesis: configMap && decodeGenesisFile(configMapFile(configMap, 'genesis.json')!),
+    genesis: configMap && decodeGenesisFile(configMapFile(configMap as ConfigMap, 'genesis.json')!),
   };
 }

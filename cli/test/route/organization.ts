@@ -1,8 +1,9 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
 
 /** Builds the pod of a QuorumNode or an HsmSigner, with the operator's labels. */
-export function gatewayPod({ kind, metadata: { name, namespace }, spec }: KubeObject, ready = true): KubeObject {
+export function gatewayPod({ kind, metadata: { name, namespace }, spec }: UntypedObject, ready = true): Pod {
   const isNode = kind === 'QuorumNode';
   const labels = childLabels({
     program: isNode ? 'goquorum' : 'hsm-signer',

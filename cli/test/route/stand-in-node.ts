@@ -2,14 +2,16 @@
  * Stands in for the Job controller and a kubelet behind a real API server. It creates each relay's pod, runs the relay's program as a
  * local process against a local gateway, and serves port-forwards to it.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NODES, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
 
 export class StandInNode {
@@ -70,9 +72,9 @@ export class StandInNode {
     }
   }
 
-  async #run({ metadata: { name }, spec: { template } }: KubeObject): Promise<void> {
-    const [{ command, image }] = template.spec.containers;
-    const args = [...command.slice(1, 3), '127.0.0.1', `${this.gatewayPort}`, '0'];
+  async #run({ metadata: { name }, spec: { template } }: Job): Promise<void> {
+    const { command, image } = template.spec.containers[0]!;
+    const args = [...command!.slice(1, 3), '127.0.0.1', `${this.gatewayPort}`, '0'];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     this.#relays.set(name, { child, port: Number(await once(child.stdout, 'data')) });
     const pod = await this.#client.create(PODS, {

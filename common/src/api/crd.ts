@@ -41,9 +41,9 @@ export interface CustomResourceDefinition {
       name: string;
       served: boolean;
       storage: boolean;
-      subresources?: { status: object };
+      subresources?: { status: Record<string, never> };
       additionalPrinterColumns: PrinterColumn[];
-      schema: { openAPIV3Schema: object };
+      schema: { openAPIV3Schema: StructuralSchema };
     }[];
   };
 }
@@ -109,7 +109,7 @@ function manifest(
   };
 }
 
-function objectProperties(kind: string): object {
+function objectProperties(kind: string): Record<string, StructuralSchema> {
   return {
     apiVersion: { description: `Always ${GROUP}/${VERSION}.`, type: 'string' },
     kind: { description: `Always ${kind}.`, type: 'string' },
@@ -117,7 +117,7 @@ function objectProperties(kind: string): object {
   };
 }
 
-function objectSchema(definition: KindDefinition): object {
+function objectSchema(definition: KindDefinition): StructuralSchema {
   const { spec, status } = schemas(definition);
   return {
     description: definition.description,
@@ -129,7 +129,7 @@ function objectSchema(definition: KindDefinition): object {
       // This default makes kstatus (Flux, Helm, kpt) treat a resource as not ready until the operator has observed it.
       status: { ...status, default: { observedGeneration: -1 } },
     },
-    'x-kubernetes-validations': definition.rules,
+    'x-kubernetes-validations': [...definition.rules],
   };
 }
 

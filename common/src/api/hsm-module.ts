@@ -33,7 +33,7 @@ const variable = rules(z.strictObject(variableFields), {
   check: (self) => !RESERVED.test(self.name),
 });
 
-/** Where `config` is mounted unless `config.mountPath` is set. */
+/** Default of `config.mountPath`. */
 export const DEFAULT_CONFIG_PATH = '/etc/quorum/hsm-config';
 
 /** Directories of the sidecar image and of the operator's volumes. /var/run and /var/lock are symlinks into /run. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import type { KubeObject } from '../kube/types.ts';
+import type { ConfigMap } from '../kube/manifests.ts';
 import {
   COMPRESSED_GENESIS_KEY,
   cleanGenesis,
@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
 const text = '{"config":{"chainId":7},"comment":"Zürich 銀行"}\r\n';
 const utf16le = (value: string): Buffer => Buffer.from(value, 'utf16le');
 const utf16be = (value: string): Buffer => utf16le(value).swap16();
-const configMap = (content: object): KubeObject => ({
+const configMap = (content: object): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name: 'genesis' },

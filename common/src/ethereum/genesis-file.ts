@@ -1,7 +1,8 @@
 /** Decodes genesis.json files as users save them, and stores them in ConfigMaps. */
+
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { memoize } from '../base/memoize.ts';
-import type { KubeObject } from '../kube/types.ts';
+import type { ConfigMap } from '../kube/manifests.ts';
 
 const GENESIS_KEY = 'genesis.json';
 export const COMPRESSED_GENESIS_KEY = 'genesis.json.gz';
@@ -64,16 +65,16 @@ export function cleanGenesis(text: string): string {
  * Reads a ConfigMap's bytes under a key, or under that key with `.gz`. kubectl puts files that are not UTF-8 in
  * `binaryData`.
  */
-export function configMapFile(configMap: KubeObject, key: string): Buffer | undefined {
-  const text: unknown = configMap.data?.[key];
+export function configMapFile(configMap: ConfigMap, key: string): Buffer | undefined {
+  const text = configMap.data?.[key];
   if (typeof text === 'string') return Buffer.from(text);
-  const binary: unknown = configMap.binaryData?.[key] ?? configMap.binaryData?.[`${key}.gz`];
+  const binary = configMap.binaryData?.[key] ?? configMap.binaryData?.[`${key}.gz`];
   return typeof binary === 'string' ? Buffer.from(binary, 'base64') : undefined;
 }
 
 /** Reads the genesis from a ConfigMap that the operator wrote. Returns undefined if it is missing or damaged. */
-export function storedGenesis(configMap: KubeObject | undefined): string | undefined {
-  const text: unknown = configMap?.data?.[GENESIS_KEY];
+export function storedGenesis(configMap: ConfigMap | undefined): string | undefined {
+  const text = configMap?.data?.[GENESIS_KEY];
   if (typeof text === 'string') return text;
   const file = configMap && configMapFile(configMap, COMPRESSED_GENESIS_KEY);
   try {
