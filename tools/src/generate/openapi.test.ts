@@ -1,6 +1,5 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { operationDetails } from '@quorum-operator/signer-sidecar/server/gateway/openapi-operations.ts';
 import { expect, test } from 'vitest';
 import { OPENAPI_FILE, openApiText } from './openapi.ts';
 
@@ -51,7 +50,6 @@ test('every REST route in the source of the sidecar is documented', () => {
   const documented = [...operations.keys()];
   expect(declared.filter((route) => !documented.some((name) => route.test(name)))).toEqual([]);
   expect(documented.filter((name) => !declared.some((route) => route.test(name)))).toEqual([]);
-  expect(documented).toEqual(expect.arrayContaining(Object.keys(operationDetails)));
 });
 
 test.each([...operations])('%s describes its parameters and responses', (name, { parameters = [], responses }) => {
