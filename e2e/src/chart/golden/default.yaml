@@ -17,11 +17,11 @@ spec:
       app.kubernetes.io/component: operator
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes: status codes only.
+    # Health probes, which return only a status code.
     - ports:
         - {port: 9403, protocol: TCP}
   egress:
-    # Names of Services.
+    # DNS.
     - to:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: kube-system}
@@ -58,7 +58,8 @@ spec:
         - {port: 9443, protocol: TCP}
 ---
 # Source: quorum-operator/templates/pod-disruption-budget.yaml
-# One replica of several stays up while hosts are drained. With one replica a budget would only block the drain.
+# Keeps a replica running while Kubernetes nodes are drained. With a single replica, a budget would only block the
+# drain.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -472,7 +473,7 @@ spec:
     spec:
       serviceAccountName: quorum-operator
       enableServiceLinks: false
-      # The lease is released on SIGTERM, and running reconciles end.
+      # On SIGTERM, the operator releases its Lease and lets running reconciles finish.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -596,7 +597,8 @@ spec:
         operations: [DELETE]
         resources: [namespaces, secrets, persistentvolumeclaims]
   matchConditions:
-    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    # These callers only carry out deletions that were already admitted: of an owner, a namespace, or a resource with
+    # deletionPolicy Delete.
     - name: not-a-controller
       expression: >-
         !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
@@ -627,7 +629,7 @@ spec:
       expression: >-
         params.spec.organizations.filter(o, o.hosted && o.?transactionManagers.orValue("") == "Namespace" &&
         variables.namespaceName == o.?namespace.orValue(params.metadata.name + "-" + o.name) + "-tessera").map(o, o.name)
-    # A Consortium that names the namespace of another one does not use it.
+    # A Consortium does not count as using a namespace that belongs to another Consortium.
     - name: owner
       expression: >-
         (variables.kind == "Namespace" ? oldObject.metadata.labels : namespaceObject.metadata.labels)[?"quorum-operator.io/consortium"].orValue("")
@@ -664,7 +666,8 @@ spec:
         operations: [DELETE]
         resources: [namespaces, secrets, persistentvolumeclaims]
   matchConditions:
-    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    # These callers only carry out deletions that were already admitted: of an owner, a namespace, or a resource with
+    # deletionPolicy Delete.
     - name: not-a-controller
       expression: >-
         !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
@@ -721,7 +724,8 @@ spec:
         operations: [DELETE]
         resources: [namespaces, secrets, persistentvolumeclaims]
   matchConditions:
-    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    # These callers only carry out deletions that were already admitted: of an owner, a namespace, or a resource with
+    # deletionPolicy Delete.
     - name: not-a-controller
       expression: >-
         !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
@@ -778,7 +782,8 @@ spec:
         operations: [DELETE]
         resources: [namespaces, secrets, persistentvolumeclaims]
   matchConditions:
-    # These carry out a deletion that was already admitted: of an owner, of a namespace, or of a resource with deletionPolicy Delete.
+    # These callers only carry out deletions that were already admitted: of an owner, a namespace, or a resource with
+    # deletionPolicy Delete.
     - name: not-a-controller
       expression: >-
         !(request.userInfo.username in ["system:serviceaccount:quorum-system:quorum-operator", "system:kube-controller-manager",
@@ -806,7 +811,8 @@ spec:
       expression: >-
         params.spec.keys.filter(k, !has(k.vault)).map(k,
         has(k.secretRef) ? k.secretRef.name : k.hsmSealed.?secretRef.?name.orValue(params.metadata.name + "-" + k.name + "-sealed"))
-    # Rotation appends -g<number>. The status also lists keys that left the spec and were not given up with forget-key.
+    # Rotation appends -g<number> to the Secret's name. The status also lists keys that were removed from the spec
+    # without forget-key.
     - name: key
       expression: >-
         variables.declared.exists(base, variables.name == base || variables.name.startsWith(base) && variables.name.substring(size(base)).matches("^-g[0-9]+$")) ||
@@ -818,8 +824,9 @@ spec:
         variables.kind == "PersistentVolumeClaim" && has(params.spec.database.embedded) && variables.name == "data-" + params.metadata.name + "-0"
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
-# RBAC lets the operator bind one named role in any namespace, because it cannot say "in namespaces of organizations". These
-# policies say it: without them, whoever took over the operator could bind that role in kube-system and read its Secrets.
+# RBAC can restrict which role the operator binds, but not in which namespaces. These policies confine it to
+# organizations' namespaces. Without them, a compromised operator could bind the role in kube-system and read its
+# Secrets.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -894,8 +901,8 @@ spec:
       message: system namespaces and the operator's namespace cannot belong to an organization; set another namespace in the Consortium
 ---
 # Source: quorum-operator/templates/policy-operator.yaml
-# The operator follows what people declare and never declares anything itself: whoever took it over could neither change a node's
-# image nor confirm a removal in somebody's name. Status has a right of its own.
+# The operator may not edit its custom resources, so a compromised operator can neither change a node's image nor
+# confirm a removal. Status is a subresource with its own permission.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -942,9 +949,10 @@ spec:
       message: the operator may set and remove only its own finalizer, quorum-operator.io/vote-out
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
-# What runs in an organization's namespace is what the operator made. An application of the organization may run there too if its pods say that they
-# are clients (label quorum-operator.io/client): then they pass for no ledger pod, use none of the operator's identities, and mount none of its Secrets
-# and volumes. Without this, whoever may create pods there could read node keys, and make his pod a target of the ledger's Services and policies.
+# Only the operator creates workloads in an organization's namespace. The exception is client applications (label
+# quorum-operator.io/client), which may not use the labels of ledger pods or the operator's ServiceAccounts, Secrets and
+# volumes. Without this policy, any user who can create pods there could read node keys, or have the ledger's Services
+# and NetworkPolicies select their pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1003,7 +1011,7 @@ spec:
         (has(request.userInfo.groups) && request.userInfo.groups.exists(g, g in []))
     - name: ours
       expression: variables.operator || variables.system || variables.breakGlass || variables.excepted
-    # What ends a workload, annotates it or tells its status changes no pod, and is left to RBAC. Who scales has a rule of his own.
+    # Updates of finalizers, annotations or status change no pod and are left to RBAC. Scaling has its own validation.
     - name: unchanged
       expression: >-
         object.kind == "Scale" || request.operation == "UPDATE" && object.spec == oldObject.spec &&
@@ -1026,7 +1034,7 @@ spec:
     - name: claims
       expression: >-
         has(variables.pod.volumes) ? variables.pod.volumes.filter(v, has(v.persistentVolumeClaim)).map(v, v.persistentVolumeClaim.claimName) : []
-    # A StatefulSet takes the claim <template>-<its name>-<number> if there is one: that of a node that is gone, for example.
+    # A StatefulSet adopts an existing claim named <template>-<StatefulSet>-<ordinal>, such as that of a deleted node.
     - name: claimTemplates
       expression: >-
         object.kind == "StatefulSet" && request.operation == "CREATE" && has(object.spec.volumeClaimTemplates) ? object.spec.volumeClaimTemplates.map(t, t.metadata.name) : []
@@ -1067,7 +1075,7 @@ spec:
       message: >-
         a client StatefulSet must not have a volumeClaimTemplate named data or data-<name>: its pods could mount the volume of an existing or deleted node with the same name.
         Rename the template
-    # Also not to controllers of the system: a HorizontalPodAutoscaler of anybody works through one.
+    # System controllers are not exempt, because any user's HorizontalPodAutoscaler acts through one.
     - expression: >-
         object.kind != "Scale" || variables.operator || variables.breakGlass || variables.excepted || object.spec == oldObject.spec ||
         !(has(oldObject.status.selector) && oldObject.status.selector.contains("quorum-operator.io/component"))
@@ -1079,9 +1087,9 @@ spec:
       valueExpression: variables.used
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
-# Policies of a namespace add up: one more that allows everything undoes all of the operator's. So nobody else makes any, but for pods of clients and of
-# Clusters of CloudNativePG, which keep payloads of transaction managers, and for DNS alone; nobody edits or deletes those of the operator, the genesis, or certificate authorities.
-# And nobody makes a volume that begins as a copy of a node's.
+# NetworkPolicies are additive, so one permissive policy would undo the operator's. Users may create them only for
+# client pods, for CloudNativePG Clusters (which store Tessera payloads) and for DNS. Users may not edit or delete the
+# operator's policies, the genesis or the CAs, and may not clone a node's volume.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1142,21 +1150,22 @@ spec:
       expression: "'quorum-operator.io/consortium' in namespaceObject.metadata.labels ? namespaceObject.metadata.labels['quorum-operator.io/consortium'] : ''"
     - name: labelsBefore
       expression: "has(variables.before.metadata.labels) ? variables.before.metadata.labels : {}"
-    # A collection that is deleted comes with an empty name, an object at a time.
+    # request.name is empty when a collection is deleted, but each object is admitted separately.
     - name: guarded
       expression: >-
         request.resource.resource == "networkpolicies" ? "app.kubernetes.io/managed-by" in variables.labelsBefore && variables.labelsBefore["app.kubernetes.io/managed-by"] == "quorum-operator" :
         request.resource.resource == "persistentvolumeclaims" ? has(object.spec.dataSourceRef) && object.spec.dataSourceRef.kind == "PersistentVolumeClaim" && object.spec.dataSourceRef.name.matches("^data-.+-[0-9]+$|-signer-database$") :
         request.resource.resource == "configmaps" ? variables.before.metadata.name in [variables.consortium + "-genesis", "organization-ca", "operator-ca", "members-ca"] :
         variables.before.metadata.name == "organization-ca" || variables.before.metadata.name.endsWith("-nodes-ca")
-    # Annotations of one's own on them stay one's own; so does the word that rotates an authority. An owner that does not exist has the garbage
-    # collector delete the object, a finalizer keeps the operator from replacing it, and what is immutable is rotated no more.
+    # Users may change annotations, including the one that rotates a CA. Other fields are protected: a dangling owner
+    # reference makes the garbage collector delete the object, a finalizer keeps the operator from replacing it, and an
+    # immutable object cannot be rotated.
     - name: harmless
       expression: >-
         request.operation == "UPDATE" && object.metadata.?labels == oldObject.metadata.?labels &&
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers &&
         object.?spec == oldObject.?spec && object.?data == oldObject.?data && object.?binaryData == oldObject.?binaryData && object.?immutable == oldObject.?immutable
-    # No pod of the operator's has these labels, so such a policy opens none of them.
+    # The operator's pods never have these labels, so such a policy cannot select them.
     - name: clientPolicy
       expression: >-
         request.resource.resource == "networkpolicies" && request.operation != "DELETE" && has(object.spec.podSelector.matchLabels) &&
@@ -1183,7 +1192,7 @@ spec:
     - expression: variables.ours || request.resource.resource != "networkpolicies" || request.operation != "CREATE" || !variables.guarded
       reason: Forbidden
       message: only the operator can create a NetworkPolicy with the label app.kubernetes.io/managed-by=quorum-operator
-    # Also not to controllers of the system, which make the claims of pods and StatefulSets.
+    # System controllers are not exempt, because they create claims on behalf of pods and StatefulSets.
     - expression: variables.operator || variables.breakGlass || request.resource.resource != "persistentvolumeclaims" || !variables.guarded
       reason: Forbidden
       messageExpression: >-
@@ -1194,7 +1203,8 @@ spec:
         variables.guarded ? variables.used : ""
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
-# Network plugins have policies of their own, which add to those of Kubernetes or go before them. Those for the whole cluster belong to its administrators.
+# Network plugins have their own policy kinds, which add to or take precedence over NetworkPolicies. Their cluster-wide
+# kinds are left to cluster administrators.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1255,8 +1265,8 @@ spec:
       valueExpression: variables.used
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
-# A tag says nothing of what runs: every image is named by its digest, whoever makes the pod. Development lets that go, by the label with which the
-# operator tells the environment of the Consortium; a namespace without the label is no Development.
+# Tags are mutable, so every pod must pin its images by digest, whoever creates it. Development is exempt. The operator
+# labels each namespace with its Consortium's environment, and an unlabelled namespace is not exempt.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1279,13 +1289,13 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [pods, pods/ephemeralcontainers]
   variables:
-    # Of the pod as it is to be, then as it was.
+    # The images of the new pod spec, followed by those of the old spec on an update.
     - name: images
       expression: >-
         (request.operation == "UPDATE" ? [object.spec, oldObject.spec] : [object.spec]).map(spec,
         spec.containers.map(c, c.image) + (has(spec.initContainers) ? spec.initContainers.map(c, c.image) : []) +
         (has(spec.ephemeralContainers) ? spec.ephemeralContainers.map(c, c.image) : []))
-    # A pod that was admitted before keeps its images until it ends: its metadata change on the way.
+    # An admitted pod may keep its images, because its metadata must remain updatable until it is deleted.
     - name: loose
       expression: >-
         variables.images[0].filter(image, !image.matches("@sha256:[0-9a-f]{64}$") && !(request.operation == "UPDATE" && image in variables.images[1]))
@@ -1296,8 +1306,9 @@ spec:
         "images in namespace " + request.namespace + " must be pinned by digest (<registry>/<name>:<tag>@sha256:<digest>), because its environment is not Development. Not pinned: " + variables.loose.join(", ")
 ---
 # Source: quorum-operator/templates/policy-organization.yaml
-# A finalizer keeps a validator until the others have voted it out. Deletion in the foreground takes what it owns first, its pod and perhaps its volume,
-# whatever the finalizer says, and nothing brings them back. That is the default of Argo CD. The namespace controller deletes in the background.
+# A finalizer keeps a validator until it is voted out. Foreground deletion, which is Argo CD's default, deletes the
+# validator's pod and possibly its volume first, regardless of the finalizer, and they are not recreated. The namespace
+# controller deletes in the background.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1326,8 +1337,8 @@ spec:
         "validator " + oldObject.metadata.name + " in " + request.namespace + " cannot be deleted in the foreground: Kubernetes would stop its pod before it is voted out. Use background deletion. With kubectl, omit --cascade=foreground. With Argo CD, set PrunePropagationPolicy=background in syncOptions, and before you delete a whole application, give it the finalizer resources-finalizer.argocd.argoproj.io/background"
 ---
 # Source: quorum-operator/templates/policy-remote-management.yaml
-# No remote management of ledger pods: who could exec into a node, or open a debug container beside it, could read keys.
-# CONNECT is refused before the kubelet is dialled. Use in an emergency is written to the audit log.
+# Denies remote management of ledger pods, because exec or a debug container could read keys. CONNECT is refused before
+# the kubelet is dialled. Break-glass use is written to the audit log.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1387,8 +1398,9 @@ spec:
       valueExpression: variables.used
 ---
 # Source: quorum-operator/templates/policy-remote-management.yaml
-# Another way around: a namespace without its labels is not covered by the above, and its subresources change labels as well. And the word for an
-# emergency is given by the group alone, in the name of who gives it; the operator takes it away when its time is over.
+# Protects the namespace labels that the other policies select on, including against changes through subresources. Only
+# members of the break-glass group may declare an emergency, in their own name. The operator removes the annotations
+# when the emergency expires.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1420,7 +1432,7 @@ spec:
       expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
     - name: saidBefore
       expression: "has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
-    # Who takes a label away opens more than who uses exec, so he has said why before, too.
+    # Removing a label opens more than exec does, so it also requires an emergency that was declared beforehand.
     - name: breakGlass
       expression: >-
         variables.inGroup && ["until", "reason", "by"].all(word, "quorum-operator.io/break-glass-" + word in variables.saidBefore)
@@ -1439,14 +1451,15 @@ spec:
       messageExpression: >-
         "label quorum-operator.io/organization cannot be changed or removed: the admission policies for namespace " + object.metadata.name +
         " depend on it. To remove the organization, delete the namespace. In an emergency, a member of group quorum-operator:break-glass can get access by annotating the namespace with quorum-operator.io/break-glass-reason, -until and -by (see docs/security-model.md)."
-    # With an owner that does not exist the garbage collector deletes it, and all keys with it.
+    # A dangling owner reference would make the garbage collector delete the namespace with all its keys.
     - expression: >-
         variables.breakGlass || variables.operator ||
         object.metadata.?ownerReferences.orValue([]).all(owner, oldObject.metadata.?ownerReferences.orValue([]).exists(before, before.uid == owner.uid))
       reason: Forbidden
       messageExpression: >-
         "namespace " + object.metadata.name + " cannot have an owner reference: deleting the owner would delete the namespace with the organization's keys and chain data"
-    # Of an adopted namespace an administrator sets the first labels himself; those that the operator has set are its own.
+    # An administrator may add the first labels to adopt a namespace. Once they are set, only the operator may change
+    # them.
     - expression: >-
         variables.breakGlass || variables.operator || oldObject.metadata.labels.all(key,
         !(key in ["app.kubernetes.io/managed-by", "quorum-operator.io/consortium", "quorum-operator.io/environment"] || key.startsWith("pod-security.kubernetes.io/")) ||
@@ -1484,8 +1497,9 @@ spec:
         variables.breakGlass && variables.labels != oldObject.metadata.labels ? request.userInfo.username + " used break-glass for the labels of " + object.metadata.name : ""
 ---
 # Source: quorum-operator/templates/policy-remote-management.yaml
-# The way around: nodes/proxy is the kubelet's API, exec included, and names no namespace, so that nobody can say there why and until when. It
-# is open to nobody but the exceptions, the break-glass group included: in an emergency there is exec. Monitoring may read metrics.
+# nodes/proxy exposes the kubelet's API, including exec, and so bypasses the policies above. It has no namespace on
+# which to declare an emergency, so it is denied even to the break-glass group, which can use exec. The configured
+# exceptions and metrics paths are allowed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
