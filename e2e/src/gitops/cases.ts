@@ -1,6 +1,12 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { readyFrom, type Verdict } from '@quorum-operator/operator/runtime/conditions.ts';
 import type { Kstatus } from '@quorum-operator/tools/chart/kstatus.ts';
 import type { Health } from '@quorum-operator/tools/chart/lua.ts';
+
+export type Resource = Consortium | QuorumNode | TesseraNode | HsmSigner;
 
 /** A resource state and the health that kstatus and Argo CD must report for it. */
 export interface Case {

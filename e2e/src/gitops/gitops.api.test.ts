@@ -3,7 +3,7 @@ import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-oper
 import { STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
@@ -21,6 +21,7 @@ import {
 import { ensureKstatus, type Kstatus, kstatusIsAvailable, kstatusOf } from '@quorum-operator/tools/chart/kstatus.ts';
 import { findLua, type Health, healthOf } from '@quorum-operator/tools/chart/lua.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { Resource } from './cases.ts';
 
 const EXAMPLE = join(import.meta.dirname, '..', '..', '..', 'examples', 'consortium.yaml');
 const KINDS: ResourceType[] = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS];
@@ -52,12 +53,12 @@ const kubectl = (...args: string[]): Promise<RunResult> =>
 /** Runs `kubectl wait` for Ready with a timeout that suffices only if the condition is already met. */
 const wait = (resource: string) => kubectl('wait', '-n', namespace, '--for=condition=Ready', '--timeout=2s', resource);
 
-const get = async (type: ResourceType<ResourceWithStatus>, name: string): Promise<ResourceWithStatus> => {
+const get = async (type: ResourceType<Resource>, name: string): Promise<Resource> => {
   const where = type.namespaced ? { namespace, name } : { name };
   return (await client.get(type, where))!;
 };
 
-const readyReason = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
+const readyReason = (type: ResourceType<Resource>, name: string, reason: string) =>
   vi.waitFor(
     async () => {
       const conditions = (await get(type, name)).status?.conditions ?? [];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
@@ -18,6 +18,7 @@ import {
   testMember,
 } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import type { Resource } from './cases.ts';
 
 // Tests that the steps of docs/runbooks/KeyLost.md restore a lost key.
 
@@ -34,7 +35,7 @@ const kubectl = async (args: string[], input?: string) =>
   (await run(kubectlPath, ['--kubeconfig', apiServer().kubeconfig, ...args], input === undefined ? {} : { input }))
     .stdout;
 
-const reasonIs = (type: ResourceType<ResourceWithStatus>, name: string, wanted: RegExp) =>
+const reasonIs = (type: ResourceType<Resource>, name: string, wanted: RegExp) =>
   vi.waitFor(
     async () => {
       const object = await client.get(type, { name, ...(type.namespaced ? { namespace } : {}) });
