@@ -64,7 +64,7 @@ export interface Condition {
   status: 'True' | 'False' | 'Unknown';
   reason: string;
   message: string;
-  observedGeneration: number;
+  observedGeneration?: number;
   /** RFC 3339, whole seconds. */
   lastTransitionTime: string;
 }

@@ -9,7 +9,7 @@ const ofCluster = {
 };
 
 /** Returns the required anti-affinity terms of a Tessera pod with this database. */
-function keptAway(environment: string, database: object): unknown[] {
+function keptAway(environment: string, database: object): readonly unknown[] {
   const digest = `@sha256:${'a'.repeat(64)}`;
   const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
   const driver = { image: `driver${digest}` };
@@ -57,5 +57,5 @@ it.each([
   const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
   const { affinity } = tesseraStatefulSet(frameOf(observation), { ...plan, regions: ['eu'] }).spec.template.spec;
   expect(affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution).toEqual(preferred);
-  expect(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms).toHaveLength(1);
+  expect(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms).toHaveLength(1);
 });
