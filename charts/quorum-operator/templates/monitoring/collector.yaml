@@ -18,7 +18,7 @@ data:
 {{- if eq $collector.kind "Vector" }}
   vector.yaml: |
     data_dir: {{ $collector.bufferDirectory }}
-    # a line counts as read when the sink has it
+    # Advance the read checkpoint only after the sink has accepted a line.
     acknowledgements:
       enabled: true
     sources:
@@ -71,7 +71,7 @@ data:
         buffer:
           type: disk
           max_size: {{ int64 $collector.bufferBytes }}
-          # the source waits; the container's files keep what is not read yet
+          # Apply backpressure. Unread lines stay in the container's log files.
           when_full: block
         {{- end }}
 {{- else if eq $collector.kind "OpenTelemetry" }}
@@ -83,7 +83,7 @@ data:
         fsync: true
     receivers:
       file_log:
-        # what the kubelet rotated away is read, too, and before the file that follows it: so one after the other
+        # Also read files that the kubelet rotated, one at a time and oldest first.
         include: [/var/log/pods/*/*/*.log, '/var/log/pods/*/*/*.log.????????-??????']
         ordering_criteria:
           regex: '\.(?P<turn>log|[0-9]+-[0-9]+)$'
@@ -114,17 +114,17 @@ data:
             - {tag_name: consortium, key: quorum-operator.io/consortium}
             - {tag_name: organization, key: quorum-operator.io/organization}
             - {tag_name: member, key: app.kubernetes.io/instance}
-      # the operator and all that it runs; a pod that is not known yet may be one of them: its lines are kept
+      # Keep the logs of the operator and its workloads, and of pods whose labels are not known yet.
       filter:
         log_conditions:
           - resource.attributes["k8s.node.name"] != nil and resource.attributes["manager"] != "quorum-operator" and resource.attributes["name"] != "quorum-operator"
       transform:
-        # a line that is neither JSON nor has a time is no error
+        # A line without JSON or a timestamp is not an error.
         error_mode: silent
         log_statements:
           {{- .Files.Get "files/collector/named.yaml" | nindent 10 }}
       {{- if eq $collector.sink "loki" }}
-      # Loki makes streams of a resource's attributes. Elsewhere lines stay in their order, which their chain of hashes is in.
+      # Loki derives streams from resource attributes. Other sinks are not grouped, to keep the hash chain's order.
       groupbyattrs:
         keys: [program, level]
       {{- end }}
@@ -156,7 +156,7 @@ data:
       file:
         path: {{ $collector.directory }}/${env:KUBE_NODE_NAME}.json
         create_directory: true
-        # without it lines wait in memory for a second; all files are kept
+        # Without rotation, lines are buffered in memory for a second. All rotated files are kept.
         rotation: {max_megabytes: 100, max_backups: 0}
       {{- end }}
       {{- if ne $collector.sink "file" }}
@@ -165,7 +165,7 @@ data:
           storage: file_storage
           sizer: bytes
           queue_size: {{ int64 $collector.bufferBytes }}
-          # the source waits; the container's files keep what is not read yet
+          # Apply backpressure. Unread lines stay in the container's log files.
           block_on_overflow: true
           batch: {flush_timeout: {{ ternary "60s" "1s" (eq $collector.sink "s3") }}, min_size: 1000000, max_size: 4000000}
       {{- end }}
