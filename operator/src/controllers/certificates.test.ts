@@ -8,6 +8,7 @@ import type { GivenCertificate } from '../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../domain/pki/request.ts';
 import { decide as decideConsortium } from './consortium/decide.ts';
 import { expiries, expiriesOfOwner } from './consortium/expiries.ts';
+import type { Observation } from './consortium/observation.ts';
 import { statusOf } from './consortium/status.ts';
 import { decide as decideSigner, tokenStep } from './hsm-signer/decide.ts';
 import type { SignerObservation } from './hsm-signer/observation.ts';
@@ -188,7 +189,10 @@ describe('Consortium', () => {
         network.withOrganization(all, name, { authority: { kind: 'present', value: pem(change[name] ?? name) } }),
       network.observe(of),
     );
-    const observation = { ...base, operatorAuthority: { ...base.operatorAuthority, caPem: pem('operator') } };
+    const observation: Observation = {
+      ...base,
+      operatorAuthority: { ...base.operatorAuthority, caPem: pem('operator') },
+    };
     const status = statusOf(observation, decideConsortium(observation));
     return { status, consortium: { ...of, status } };
   };

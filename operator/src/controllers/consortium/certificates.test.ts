@@ -5,7 +5,7 @@ import { headline } from '../../domain/reasons/consortium.ts';
 import { children } from './build/children.ts';
 import { decide } from './decide.ts';
 import { memberDirectory } from './members.ts';
-import type { ManagedAuthority, Observation } from './observation.ts';
+import type { ManagedAuthority, Observation, ObservedOrganization } from './observation.ts';
 import { statusOf } from './status.ts';
 
 const authorities = new Map<string, Authority>();
@@ -70,7 +70,9 @@ describe('a cert-manager issuer', () => {
     const status = statusOf(before, decide(before));
     expect(status.certificates).toContainEqual(expect.objectContaining({ name: 'demo-alpha/organization-ca' }));
     const observation = withCaPem(observe(consortium({}, status)));
-    const absent = observation.organizations.map((one) => ({ ...one, authority: { kind: 'absent' as const } }));
+    const absent = observation.organizations.map(
+      (one): ObservedOrganization => ({ ...one, authority: { kind: 'absent' } }),
+    );
     const after = decide({ ...observation, organizations: absent });
     expect(after.findings).toEqual([]);
     expect(after.steps.filter(({ kind }) => kind === 'authority')).toHaveLength(4);

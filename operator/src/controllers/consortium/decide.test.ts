@@ -161,7 +161,7 @@ describe('a missing node key', () => {
       const of = consortium({ validators: validators.map(([organization, node]) => ({ organization, node })) }, status);
       return withNode(storeGenesis(observe(of), genesis.text), 'alpha-second', { key: absent });
     };
-    const withSeats = (observation: Observation, genesisSeats = genesis.seats) => ({
+    const withSeats = (observation: Observation, genesisSeats = genesis.seats): Observation => ({
       ...observation,
       organizations: observation.organizations.map((organization) => ({ ...organization, genesisSeats })),
     });

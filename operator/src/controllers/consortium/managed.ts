@@ -2,12 +2,11 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { PROBE } from '../../domain/pki/annotations.ts';
 import { bundle } from '../../domain/pki/authority.ts';
-import { CERTIFICATES } from '../../domain/pki/cert-manager/issuer.ts';
+import { CERTIFICATES, type Certificate } from '../../domain/pki/cert-manager/issuer.ts';
 import { certificateManifest } from '../../domain/pki/cert-manager/manifest.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
@@ -61,7 +60,7 @@ export async function gatherManaged(
   issuer: NonNullable<Consortium['spec']['issuerRef']>,
 ): Promise<ManagedAuthority> {
   const namespace = namespaces[0]!;
-  let certificate: KubeObject | undefined;
+  let certificate: Certificate | undefined;
   try {
     certificate = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
   } catch (error) {
@@ -81,7 +80,7 @@ export async function gatherManaged(
   return { issuer, bundle: bundle([...trusted, ...[...new Set(inUse)].filter(valid).sort()]) };
 }
 
-function problemOf(certificate: KubeObject, secret: Secret | undefined, namespace: string): string {
+function problemOf(certificate: Certificate, secret: Secret | undefined, namespace: string): string {
   const where = `Certificate ${namespace}/${PROBE}`;
   if (secretText(secret, 'tls.crt')) {
     return `${where} was issued without ca.crt, so its CA is unknown. Use an issuer that provides ca.crt, such as CA or Vault.`;

@@ -82,10 +82,7 @@ export async function gather(
     signer,
     signerKeeper: signerRef && signerKeeper(deps, node, signerRef.name),
     tessera,
-    senders: defaultSenders(deps, [
-      managerOf(node),
-      managerIn({ spec: cached(PODS, podName(name))?.spec }, { node, consortium }),
-    ]),
+    senders: defaultSenders(deps, [managerOf(node), managerIn(cached(PODS, podName(name)), { node, consortium })]),
     issuers: now.prepared ? await readIssuers(deps, node, nodeIssuers(node, signer)) : [],
     statefulSet: cached(STATEFULSETS, name),
     pod: cached(PODS, podName(name)),

@@ -1,12 +1,10 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
+import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { isSame, managerInPod, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
 import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
-
-type PodOrTemplate = { readonly spec?: PodSpec | undefined };
 
 /** Returns the name and Q2T URL of the node's TesseraNode. */
 export function transactionManagerOf(node: QuorumNode): { name: string; url: string } | undefined {
@@ -19,7 +17,7 @@ export function transactionManagerOf(node: QuorumNode): { name: string; url: str
  * the node would otherwise get a certificate that reads its payloads.
  */
 export function managerIn(
-  made: PodOrTemplate | undefined,
+  made: PodTemplateSpec | undefined,
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
 ): TransactionManager | undefined {
   const manager = managerInPod(made);
@@ -43,7 +41,7 @@ function distinct(managers: readonly (TransactionManager | undefined)[]): Transa
 }
 
 /** Returns the node's template and pod, where they exist. */
-function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodOrTemplate[] {
+function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodTemplateSpec[] {
   return [statefulSet?.spec?.template, pod].filter((made) => made !== undefined);
 }
 
@@ -61,7 +59,7 @@ export function certificateSecretOf(manager: TransactionManager, observation: No
   return isFirst ? first : objectNames.ptmTls(node.metadata.name, shortHash(manager.namespace, manager.name));
 }
 
-function mounts(made: PodOrTemplate, secretName: string): boolean {
+function mounts(made: PodTemplateSpec, secretName: string): boolean {
   const volumes = made.spec?.volumes ?? [];
   return volumes.some(({ secret }) => secret?.secretName === secretName);
 }

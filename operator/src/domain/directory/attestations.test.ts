@@ -2,6 +2,7 @@ import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import { expect, test } from 'vitest';
 import { consortium, now, observe } from '../../../test/consortium/testing.ts';
 import { decide } from '../../controllers/consortium/decide.ts';
+import type { Observation } from '../../controllers/consortium/observation.ts';
 import { statusOf } from '../../controllers/consortium/status.ts';
 import { attestationEnds, attestationsCurrent, attestationsDue } from './attestations.ts';
 
@@ -44,7 +45,7 @@ test('the next check is due when the condition would change', () => {
 test('the status has the condition only while the spec has attestations', async () => {
   const { certificatePem: caPem } = await createAuthority({ commonName: 'demo', now, days: 3650 });
   const { operatorAuthority } = observe();
-  const change = { operatorAuthority: { ...operatorAuthority, caPem }, organizations: [] };
+  const change: Partial<Observation> = { operatorAuthority: { ...operatorAuthority, caPem }, organizations: [] };
   const observed = observe(attested('2026-03-05'), change);
   const status = statusOf(observed, decide(observed));
   const find = ({ conditions }: typeof status) => conditions?.find(({ type }) => type === 'AttestationsCurrent');
