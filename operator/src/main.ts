@@ -1,13 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import process from 'node:process';
-import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
-import {
-  CONSORTIUMS,
-  HSMSIGNERS,
-  QUORUMBACKUPS,
-  QUORUMNODES,
-  TESSERANODES,
-} from '@quorum-operator/common/api/resources.ts';
+import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import { FIELD_MANAGER, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Logger } from 'pino';
@@ -92,16 +85,16 @@ async function main(): Promise<void> {
   const deps = controllerDeps(client, config, log);
   const { informers } = deps;
   resourceMetrics(client.metrics.registry, {
-    resources: () =>
-      [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS, QUORUMBACKUPS].flatMap((type) =>
-        informers
-          .of(type)
-          .list()
-          .map((object) => ({ ...object, kind: type.kind })),
-      ),
+    resources: () => [
+      ...informers.consortiums.list(),
+      ...informers.quorumNodes.list(),
+      ...informers.tesseraNodes.list(),
+      ...informers.hsmSigners.list(),
+      ...informers.of(QUORUMBACKUPS).list(),
+    ],
     pods: () => informers.pods.list(),
   });
-  backupMetrics(client.metrics.registry, () => informers.of(QUORUMBACKUPS).list() as unknown as QuorumBackup[]);
+  backupMetrics(client.metrics.registry, () => informers.of(QUORUMBACKUPS).list());
   const elector = new LeaderElector(client, {
     namespace: config.namespace,
     name: LEASE_NAME,

@@ -1,5 +1,6 @@
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { kubeconfigAccess } from '@quorum-operator/common/kube/credentials.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CLUSTERROLES,
   CONFIGMAPS,
@@ -8,7 +9,6 @@ import {
   ROLEBINDINGS,
   SECRETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countRequests, eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { expect, it, onTestFinished } from 'vitest';
@@ -71,7 +71,7 @@ async function setup() {
     stop.abort();
     await client.close();
   });
-  const secret = (namespace: string, name: string, labels: Record<string, string> = OURS): KubeObject => ({
+  const secret = (namespace: string, name: string, labels: Record<string, string> = OURS): Secret => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { namespace, name, labels },

@@ -1,14 +1,20 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeNode } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, it } from 'vitest';
 import { isBeingRemoved, isDraining } from './node-drain.ts';
 
-const node = (spec: object, metadata: object = {}): KubeObject => ({
+const node = (spec: KubeNode['spec'], metadata: object = {}): KubeNode => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: 'worker', ...metadata },
   spec,
 });
-const tainted = (key: string): KubeObject => node({ taints: [{ key: 'dedicated' }, { key, effect: 'NoSchedule' }] });
+const tainted = (key: string): KubeNode =>
+  node({
+    taints: [
+      { key: 'dedicated', effect: 'NoSchedule' },
+      { key, effect: 'NoSchedule' },
+    ],
+  });
 
 it.each([
   'karpenter.sh/disrupted',

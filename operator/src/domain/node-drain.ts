@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeNode } from '@quorum-operator/common/kube/manifests.ts';
 
 /**
  * Taints that announce the removal of a Kubernetes node. Their controllers evict pods without setting `spec.unschedulable`.
@@ -14,19 +14,20 @@ const REMOVAL_TAINTS: ReadonlySet<string> = new Set([
   'aws-node-termination-handler/scheduled-maintenance',
 ]);
 
-export function removalTaints(node: KubeObject | undefined): { readonly key: string }[] {
-  const taints: readonly { readonly key: string }[] = node?.spec?.taints ?? [];
-  return taints.filter(({ key }) => REMOVAL_TAINTS.has(key));
+type Taint = NonNullable<NonNullable<KubeNode['spec']>['taints']>[number];
+
+export function removalTaints(node: KubeNode | undefined): Taint[] {
+  return (node?.spec?.taints ?? []).filter(({ key }) => REMOVAL_TAINTS.has(key));
 }
 
 /**
  * Whether the Kubernetes node is being deleted, or a controller has announced its deletion. A deadline may be running.
  */
-export function isBeingRemoved(node: KubeObject | undefined): boolean {
+export function isBeingRemoved(node: KubeNode | undefined): boolean {
   return Boolean(node?.metadata.deletionTimestamp) || removalTaints(node).length > 0;
 }
 
 /** Whether evictions from the Kubernetes node are expected. */
-export function isDraining(node: KubeObject | undefined): boolean {
+export function isDraining(node: KubeNode | undefined): boolean {
   return node?.spec?.unschedulable === true || isBeingRemoved(node);
 }

@@ -1,11 +1,9 @@
-import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { EVENTS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countWrites } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { prepareCluster, startOperator, type TestOperator } from '../../../test/workload/operator-testing.ts';
 import { Checklist } from './controller.ts';
@@ -21,7 +19,7 @@ let checklist: Checklist;
 beforeAll(async () => {
   admin = await prepareCluster(apiServer().kubeconfig, `op-${unique}`);
   operator = await startOperator(apiServer().kubeconfig, `op-${unique}`, []);
-  await admin.create(CONSORTIUMS, {
+  await admin.create<UntypedObject>(CONSORTIUMS, {
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'Consortium',
     metadata: { name },
@@ -51,8 +49,8 @@ afterAll(async () => {
   await admin.close();
 });
 
-const live = () => admin.get<Consortium & KubeObject>(CONSORTIUMS, { name });
-const report = () => admin.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
+const live = () => admin.get(CONSORTIUMS, { name });
+const report = () => admin.get(CHECKLISTREPORTS, { name });
 
 /**
  * Runs one checklist round. Fakes `observedGeneration`, because the Consortium controller waits for nodes that never
@@ -142,9 +140,9 @@ it('shows a changed verdict in the report, events and metrics, and reverts it', 
     ({ regarding }) => regarding?.name === name,
   );
   const turned = events.filter(
-    ({ note, reason }) => note.startsWith('consortium.documents') && /^Control/.test(reason),
+    ({ note, reason }) => note!.startsWith('consortium.documents') && /^Control/.test(reason!),
   );
-  const told = turned.map(({ reason, note }) => `${reason} ${note.split(':')[0]}`);
+  const told = turned.map(({ reason, note }) => `${reason} ${note!.split(':')[0]}`);
   expect(told.sort()).toEqual([
     'ControlFailed consortium.documents for document joining',
     ...names.toSorted().map((one) => `ControlPassed consortium.documents for document ${one}`),

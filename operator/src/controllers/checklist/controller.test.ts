@@ -1,6 +1,7 @@
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CHECKLISTREPORTS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -14,11 +15,11 @@ import { Checklist, checklistController } from './controller.ts';
 const SIZE = 200;
 const START = Date.parse('2026-06-01T12:00:00Z');
 const ready = (isReady: boolean) => ({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] });
-const pod = (name: string, kubeNode: number, isReady = true): KubeObject => ({
+const pod = (name: string, kubeNode: number, isReady = true): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'demo-alpha', uid: name },
-  spec: { nodeName: `machine-${kubeNode}` },
+  spec: { nodeName: `machine-${kubeNode}`, containers: [] },
   status: ready(isReady),
 });
 
@@ -29,8 +30,8 @@ const pod = (name: string, kubeNode: number, isReady = true): KubeObject => ({
 function largeNetwork() {
   const nodes = Array.from({ length: SIZE }, (_, index) =>
     quorumNode({}, { name: `node-${index}`, creationTimestamp: '2026-05-01T00:00:00Z' }),
-  ) as unknown as KubeObject[];
-  const cached = new Map([
+  );
+  const cached = new Map<ResourceType, KubeObject[]>([
     [QUORUMNODES, nodes],
     [PODS, nodes.map(({ metadata }, index) => pod(`${metadata.name}-0`, index))],
   ]);
@@ -65,7 +66,7 @@ function largeNetwork() {
       return { list: () => objects, get: ({ name }: Key) => byName.get(name) };
     },
   };
-  const consortium = { ...demoConsortium(), status: { observedGeneration: 1 } } as unknown as Consortium & KubeObject;
+  const consortium = { ...demoConsortium(), status: { observedGeneration: 1 } } as unknown as Consortium;
   const operator = (registry = new Registry()) => {
     const checklist = new Checklist({
       client: client(registry),

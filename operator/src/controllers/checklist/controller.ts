@@ -13,8 +13,15 @@ import {
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, objectNames, VERSION } from '@quorum-operator/common/base/names.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import {
+  type Key,
+  type KubeObject,
+  keyOf,
+  type ResourceType,
+  type ResourceWithStatus,
+} from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { organizationNamespace } from '../../domain/directory/claims.ts';
 import type { DoorTarget } from '../../domain/gateway-client/client.ts';
@@ -42,7 +49,7 @@ const SOON_SECONDS = 5;
 /** Minimum time between rounds that are triggered by pod changes. */
 const REST_MS = 5_000;
 
-const TYPES: Readonly<Record<string, ResourceType>> = {
+const TYPES: Readonly<Record<string, ResourceType<ResourceWithStatus>>> = {
   Consortium: CONSORTIUMS,
   QuorumNode: QUORUMNODES,
   TesseraNode: TESSERANODES,
@@ -51,7 +58,7 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
 
 /** Evaluates every consortium periodically, and publishes the results as a report, status, events and metrics. */
 export function checklistController(deps: ControllerDeps): Controller {
-  const consortiums = deps.informers.of<Consortium & KubeObject>(CONSORTIUMS);
+  const consortiums = deps.informers.of(CONSORTIUMS);
   const checklist = new Checklist(deps, {
     onEnforcementChange: () => {
       for (const consortium of consortiums.list()) controller.enqueue(keyOf(consortium));
@@ -64,7 +71,7 @@ export function checklistController(deps: ControllerDeps): Controller {
       { informer: deps.informers.of(PODS), keys: consortiumOfPod },
       // A backup has finished, or a user has requested a check of its destination.
       {
-        informer: deps.informers.of<KubeObject>(QUORUMBACKUPS),
+        informer: deps.informers.of(QUORUMBACKUPS),
         keys: ({ spec }) => [{ name: spec.consortiumRef.name }],
       },
     ],
@@ -80,7 +87,7 @@ export function checklistController(deps: ControllerDeps): Controller {
   return controller;
 }
 
-function consortiumOfPod({ metadata }: KubeObject): Key[] {
+function consortiumOfPod({ metadata }: Pod): Key[] {
   const name = metadata.labels?.[labels.consortium];
   return name === undefined ? [] : [{ name }];
 }
@@ -122,7 +129,7 @@ export class Checklist {
     return { kind: 'done' };
   }
 
-  async look(consortium: Consortium & KubeObject): Promise<Outcome> {
+  async look(consortium: Consortium): Promise<Outcome> {
     const { name, deletionTimestamp } = consortium.metadata;
     if (deletionTimestamp !== undefined || consortium.spec.suspend === true) return this.forget(name);
     // Skip the report until the namespaces exist.
@@ -130,7 +137,7 @@ export class Checklist {
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
     const rejections = new ChecklistRejections();
     const seen = await this.#observe(consortium, rejections);
-    const live = await this.#deps.client.get<ChecklistReport & KubeObject>(CHECKLISTREPORTS, { name });
+    const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
     const found = evaluate(seen);
     const before = this.#latest.get(name) ?? (live && whole(live, found));
     const rows = withPending(found, before, seen.now, seen.policyBreach?.at);
@@ -207,14 +214,14 @@ export class Checklist {
 
   #target({ namespace, name }: NodeSeen | TesseraSeen, { address }: PodSeen): DoorTarget | undefined {
     const authority = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-    const caBundle: unknown = authority?.data?.['ca.crt'];
-    if (typeof caBundle !== 'string' || address === undefined) return undefined;
+    const caBundle = authority?.data?.['ca.crt'];
+    if (caBundle === undefined || address === undefined) return undefined;
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
   /** Records events for changed verdicts, and writes the report if it changed or its heartbeat is due. */
   async #tell(
-    consortium: Consortium & KubeObject,
+    consortium: Consortium,
     report: ChecklistReportContent,
     { live, before }: { live: ChecklistReport | undefined; before: ChecklistReportContent | undefined },
   ): Promise<void> {
@@ -241,14 +248,14 @@ export class Checklist {
   }
 
   /** Returns the object that a row refers to. Falls back to the Consortium for organizations and deleted objects. */
-  #objectOf(consortium: Consortium & KubeObject, { kind, namespace, name }: ScopeVerdict): KubeObject {
+  #objectOf(consortium: Consortium, { kind, namespace, name }: ScopeVerdict): KubeObject {
     const type = kind === 'Consortium' ? undefined : TYPES[kind];
-    return (type && this.#deps.informers.of<KubeObject>(type).get({ namespace, name })) ?? consortium;
+    return (type && this.#deps.informers.of(type).get({ namespace, name })) ?? consortium;
   }
 
   /** Updates `status.checklist` and condition Secure of each object where they changed. */
   async #tellObjects(
-    consortium: Consortium & KubeObject,
+    consortium: Consortium,
     seen: Seen,
     rows: readonly Row[],
     rejections: ChecklistRejections,
@@ -262,14 +269,14 @@ export class Checklist {
   }
 
   async #tellObject(
-    type: ResourceType,
+    type: ResourceType<ResourceWithStatus>,
     of: { metadata: { namespace?: string; name: string } },
     rows: readonly Row[],
     rejections?: ChecklistRejections,
   ): Promise<void> {
     const { informers, status, events, now } = this.#deps;
     // Read the object again, because its own controller may have written it since the round began.
-    const object = informers.of<KubeObject>(type).get(keyOf(of));
+    const object = informers.of(type).get(keyOf(of));
     const next = object && withChecklist(object, statusOf(rows), now());
     if (object === undefined || next === undefined) return;
     await status.write(type, object, rejections?.report(object, next, events, now()) ?? next);

@@ -1,6 +1,7 @@
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
@@ -31,10 +32,10 @@ function world(name: string, now: Date): Seen {
 }
 
 /** Builds the cached pod for an observed one. */
-function cachedPod(seen: Seen, { name }: Key): KubeObject | undefined {
+function cachedPod(seen: Seen, { name }: Key): Pod | undefined {
   const pod = withPods(seen).find((one) => one.pod.name === name)?.pod;
   const status = { podIP: pod?.address, conditions: [{ type: 'Ready', status: 'True' }] };
-  return pod && { apiVersion: 'v1', kind: 'Pod', metadata: { name, uid: pod.uid }, spec: {}, status };
+  return pod && { apiVersion: 'v1', kind: 'Pod', metadata: { name, uid: pod.uid }, spec: { containers: [] }, status };
 }
 
 /** Two consortiums in a simulated cluster. No connection is opened. */
@@ -77,10 +78,10 @@ function simulatedCluster() {
     get: async (_: ResourceType, { name }: Key) => reports.get(name),
     apply: async (_: ResourceType, report: ChecklistReport) => void reports.set(report.metadata.name, report),
     delete: async () => undefined,
-    create: async (type: ResourceType, job: KubeObject) => {
+    create: async (type: ResourceType, job: Job) => {
       if (type !== JOBS) return;
       cluster.jobs.push(current);
-      const targets: string[] = job.spec.template.spec.containers[0].env[0].value.split('\n');
+      const targets = job.spec.template.spec.containers[0]!.env![0]!.value!.split('\n');
       const open = cluster.ingressOpen.includes(current) ? targets.map((_, index) => index) : [0];
       results.set(current, JSON.stringify({ open, closed: [] }));
     },

@@ -1,8 +1,9 @@
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { EventRecorder } from '../../runtime/events.ts';
 import { withRejection } from '../../runtime/rejected-status.ts';
 import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
+import type { StatusWithChecklist } from './status.ts';
 
 /**
  * Consortium condition that exists, and is False, only while a checklist write is rejected. The network is not
@@ -22,8 +23,13 @@ export class ChecklistRejections {
   };
 
   /** Sets or removes condition ChecklistApplied in the status. Records a Warning event when its message is new. */
-  report(consortium: KubeObject, status: object, events: Pick<EventRecorder, 'event'>, now: Date): object {
-    const before = (status as { conditions?: Condition[] }).conditions;
+  report(
+    consortium: KubeObject,
+    status: StatusWithChecklist,
+    events: Pick<EventRecorder, 'event'>,
+    now: Date,
+  ): StatusWithChecklist {
+    const before = status.conditions;
     const conditions = withRejection(before, CHECKLIST_APPLIED, this.#first, consortium.metadata.generation ?? 0, now);
     const condition = getCondition(conditions, CHECKLIST_APPLIED);
     if (condition && condition !== getCondition(before, CHECKLIST_APPLIED))

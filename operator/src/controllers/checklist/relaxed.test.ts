@@ -115,8 +115,7 @@ describe('a real fault in Development', () => {
     expect(status.failing - status.relaxed!).toBe(1);
     expect(status.failingIds[0]).toBe('host.dos');
     const object = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, status: { observedGeneration: 1 } };
-    const message = (of: readonly Row[]) =>
-      (withChecklist(object, statusOf(of), NOW) as { conditions: { message: string }[] }).conditions[0]!.message;
+    const message = (of: readonly Row[]) => withChecklist(object, statusOf(of), NOW)!.conditions![0]!.message;
     expect(message(rows)).toMatch(new RegExp(`^1 .*host\\.dos.* ${status.relaxed} `));
     expect(message(before)).toMatch(new RegExp(`^${statusOf(before).relaxed} .*Development`));
     const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];

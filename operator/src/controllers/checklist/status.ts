@@ -1,10 +1,12 @@
 import type { ChecklistStatus } from '@quorum-operator/common/api/checklist-report.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { checklistReasons } from '../../domain/reasons/checklist.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 
 /** Condition that is True when no control fails. */
 export const SECURE = 'Secure';
+
+export type StatusWithChecklist = NonNullable<ResourceWithStatus['status']> & { readonly checklist: ChecklistStatus };
 
 /** Number of failing controls that a message names. */
 const NAMED = 6;
@@ -13,12 +15,16 @@ const NAMED = 6;
  * Adds the checklist and condition Secure to an object's status.
  * @returns undefined if the object's own controller has not written a status yet
  */
-export function withChecklist(object: KubeObject, checklist: ChecklistStatus, now: Date): object | undefined {
-  const observed = object.status?.observedGeneration as number | undefined;
+export function withChecklist(
+  object: ResourceWithStatus,
+  checklist: ChecklistStatus,
+  now: Date,
+): StatusWithChecklist | undefined {
+  const observed = object.status?.observedGeneration;
   if (observed === undefined || observed < 0) return undefined;
   const { failing, passing, attested } = checklist;
   const conditions = setCondition(
-    object.status?.conditions as Condition[] | undefined,
+    object.status?.conditions,
     {
       type: SECURE,
       status: failing === 0 ? 'True' : 'False',

@@ -27,6 +27,6 @@ export function operatorCredentials(
   };
 }
 
-function decoded(base64: unknown): string | undefined {
-  return typeof base64 === 'string' && base64 !== '' ? Buffer.from(base64, 'base64').toString('utf8') : undefined;
+function decoded(base64: string | undefined): string | undefined {
+  return base64 ? Buffer.from(base64, 'base64').toString('utf8') : undefined;
 }

@@ -1,7 +1,7 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { DoorConfig, DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { shortHash, stableJson } from '../workload/hash.ts';
 import { base64Values, manifest } from '../workload/manifest.ts';
@@ -231,7 +231,7 @@ export function doorConfigName(gateway: string, config: DoorConfigInput): string
  * Builds the immutable Secret `<node>-door-<hash>`. A new configuration gets a new name and so changes the pod
  * template. A running pod's configuration never changes, and the rollout restarts pods in a safe order.
  */
-export function doorConfigSecret(frame: NodeFrame, plan: DoorPlan): KubeObject {
+export function doorConfigSecret(frame: NodeFrame, plan: DoorPlan): Secret {
   const config = doorConfig(frame, plan);
   return manifest(
     {

@@ -6,7 +6,7 @@ import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts
 import type { EffectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { COMPRESSED_GENESIS_KEY, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../directory/directory.ts';
 
 export interface GenesisReading {
@@ -26,11 +26,11 @@ export interface GenesisReading {
 }
 
 /** Reads the genesis that the Consortium controller stored. */
-export function readGenesis(configMap: KubeObject | undefined): GenesisReading | undefined {
+export function readGenesis(configMap: ConfigMap | undefined): GenesisReading | undefined {
   const text = storedGenesis(configMap);
-  const configHash: unknown = configMap?.data?.configHash;
+  const configHash = configMap?.data?.configHash;
   const genesis = text === undefined ? undefined : parseImportedGenesis(text);
-  if (genesis?.kind !== 'genesis' || typeof configHash !== 'string') return undefined;
+  if (genesis?.kind !== 'genesis' || configHash === undefined) return undefined;
   const { sha256, chainId, gasLimit, effective } = genesis;
   const compressed = configMap!.binaryData?.[COMPRESSED_GENESIS_KEY] !== undefined;
   const { name, uid } = configMap!.metadata;
@@ -38,9 +38,9 @@ export function readGenesis(configMap: KubeObject | undefined): GenesisReading |
 }
 
 /** Reads the member directory that the Consortium controller wrote. */
-export function readDirectory(configMap: KubeObject | undefined): MemberDirectory | undefined {
-  const text: unknown = configMap?.data?.[MEMBERS_KEY];
-  return typeof text === 'string' ? parseDirectory(text) : undefined;
+export function readDirectory(configMap: ConfigMap | undefined): MemberDirectory | undefined {
+  const text = configMap?.data?.[MEMBERS_KEY];
+  return text === undefined ? undefined : parseDirectory(text);
 }
 
 /**

@@ -1,6 +1,8 @@
 /** Secret `<gateway>-issuers` contains the issuers that running gateways reload, and stores their last good keys. */
+
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type FollowedIssuer, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { z } from 'zod';
 import { secretText } from '../pki/secrets.ts';
@@ -24,7 +26,7 @@ export interface StoredIssuers {
   readonly fetches: readonly FetchOutcome[];
 }
 
-export function issuersSecret(owner: KubeObject, labels: Record<string, string>, stored: StoredIssuers): KubeObject {
+export function issuersSecret(owner: KubeObject, labels: Record<string, string>, stored: StoredIssuers): Secret {
   const { name, namespace } = owner.metadata;
   const files = { [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }), [FETCHES_KEY]: stableJson(stored.fetches) };
   return manifest(
@@ -34,7 +36,7 @@ export function issuersSecret(owner: KubeObject, labels: Record<string, string>,
 }
 
 /** A missing or damaged Secret reads as empty. */
-export function storedIssuers(secret: KubeObject | undefined): StoredIssuers {
+export function storedIssuers(secret: Secret | undefined): StoredIssuers {
   try {
     const { issuers } = issuersFileSchema.parse(JSON.parse(secretText(secret, ISSUERS_KEY) ?? ''));
     return { issuers, fetches: z.array(fetchOutcome).parse(JSON.parse(secretText(secret, FETCHES_KEY) ?? '')) };

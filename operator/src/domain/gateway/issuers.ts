@@ -94,7 +94,7 @@ export async function readConfigMapText(
   { name, key }: { readonly name: string; readonly key: string },
 ): Promise<string | undefined> {
   const configMap = await client.get(CONFIGMAPS, { namespace, name });
-  const binary: string | undefined = configMap?.binaryData?.[key];
+  const binary = configMap?.binaryData?.[key];
   return configMap?.data?.[key] ?? (binary && asciiText(Buffer.from(binary, 'base64')));
 }
 

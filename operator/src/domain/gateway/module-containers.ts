@@ -1,12 +1,12 @@
 /** The init containers of a pod that loads a PKCS#11 module. */
+
 import { HSM_DAEMON, uids } from '@quorum-operator/common/base/names.ts';
+import type { Container } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from '../workload/hardened-command.ts';
 import { REPORT_ERRORS } from '../workload/log-error.ts';
 import { containerResources, type Environment } from '../workload/resources.ts';
 import { containerSecurityContext } from '../workload/security.ts';
 import { daemonMounts, type ModulePlan, moduleFile, moduleMounts } from './module.ts';
-
-type Container = Record<string, unknown>;
 
 /** Builds the init containers that copy the module and start its daemon, if it has one. */
 export function moduleContainers(environment: Environment, plan: ModulePlan): Container[] {
@@ -14,7 +14,7 @@ export function moduleContainers(environment: Environment, plan: ModulePlan): Co
 }
 
 /** Copies the module out of the vendor's image, because the sidecar image contains no vendor code. */
-function moduleContainer(environment: Environment, plan: ModulePlan): Record<string, unknown> {
+function moduleContainer(environment: Environment, plan: ModulePlan): Container {
   return {
     name: 'hsm-module',
     image: plan.image,
@@ -59,7 +59,7 @@ function daemonContainers(environment: Environment, plan: ModulePlan): Container
  * new pod that would race it again.
  */
 export function jobInitContainers(environment: Environment, plan: ModulePlan, sidecarImage: string): Container[] {
-  const wait = {
+  const wait: Container = {
     name: 'hsm-wait',
     image: sidecarImage,
     imagePullPolicy: 'IfNotPresent',

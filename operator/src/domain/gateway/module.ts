@@ -1,12 +1,13 @@
 /** A signer's PKCS#11 module, as needed by the token Job and the signing pods. */
+
 import { basename } from 'node:path';
 import { DEFAULT_CONFIG_PATH } from '@quorum-operator/common/api/hsm-module.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSM_DAEMON, uids } from '@quorum-operator/common/base/names.ts';
 import { HSM_WORKING_DIR } from '@quorum-operator/common/contracts/hsm-environment.ts';
+import type { Volume, VolumeMount, VolumeProjection } from '@quorum-operator/common/kube/manifests.ts';
 import { addressRange, type PolicyRule } from '../workload/network-policy.ts';
 import { SECRET_MODE } from '../workload/security.ts';
-import type { VolumeMount } from '../workload/sidecar.ts';
 
 export interface ModulePlan extends ModuleSettings {
   readonly image: string;
@@ -89,19 +90,18 @@ export function moduleFile({ path }: Pick<ModulePlan, 'path'>): string {
 
 const hasConfig = ({ configMap, secret }: ModuleSettings) => configMap !== undefined || secret !== undefined;
 
-export function moduleVolumes(plan: ModuleSettings): Record<string, unknown>[] {
+export function moduleVolumes(plan: ModuleSettings): Volume[] {
   const { configMap, secret } = plan;
-  const sources = [
+  const sources: VolumeProjection[] = [
     ...(configMap ? [{ configMap: { name: configMap } }] : []),
     ...(secret ? [{ secret: { name: secret } }] : []),
   ];
   return [
     { name: 'hsm-module', emptyDir: { sizeLimit: '256Mi' } },
     ...(hasConfig(plan) ? [{ name: 'hsm-config', projected: { defaultMode: SECRET_MODE, sources } }] : []),
-    ...[...sharedMounts(plan), ...daemonOwnMounts(plan)].map(({ name }) => ({
-      name,
-      emptyDir: { sizeLimit: '256Mi' },
-    })),
+    ...[...sharedMounts(plan), ...daemonOwnMounts(plan)].map(
+      ({ name }): Volume => ({ name, emptyDir: { sizeLimit: '256Mi' } }),
+    ),
   ];
 }
 
@@ -124,12 +124,12 @@ function configMounts(plan: ModuleSettings): VolumeMount[] {
 }
 
 function sharedMounts({ writablePaths = [] }: ModuleSettings): VolumeMount[] {
-  return writablePaths.map((mountPath, index) => ({ name: `hsm-writable-${index}`, mountPath }));
+  return writablePaths.map((mountPath, index): VolumeMount => ({ name: `hsm-writable-${index}`, mountPath }));
 }
 
 function daemonOwnMounts({ daemon }: ModuleSettings): VolumeMount[] {
   const paths = daemon ? ['/tmp', ...(daemon.writablePaths ?? [])] : [];
-  return paths.map((mountPath, index) => ({ name: `${HSM_DAEMON}-${index}`, mountPath }));
+  return paths.map((mountPath, index): VolumeMount => ({ name: `${HSM_DAEMON}-${index}`, mountPath }));
 }
 
 /** The daemon's entry in a gateway's `evidence.processes`, so that the checklist inspects its processes. */

@@ -1,6 +1,6 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
 import { stableJson } from '../workload/hash.ts';
@@ -51,7 +51,7 @@ export function peersConfigMap(
   publicKey: string,
   doors: readonly OtherDoor[] = [],
   tesseraFiles: Readonly<Record<string, string>> = {},
-): KubeObject {
+): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

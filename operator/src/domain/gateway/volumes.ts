@@ -2,8 +2,8 @@
 
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
+import type { EnvVar, Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRET_MODE } from '../workload/security.ts';
-import type { VolumeMount } from '../workload/sidecar.ts';
 import { doorPaths } from './config.ts';
 import { ISSUERS_KEY } from './issuers-secret.ts';
 import { type ModulePlan, moduleMounts, moduleVolumes } from './module.ts';
@@ -53,7 +53,7 @@ export function signerMounts(signer: SignerVolumes): VolumeMount[] {
   ];
 }
 
-export function signerVolumes(signer: SignerVolumes): Record<string, unknown>[] {
+export function signerVolumes(signer: SignerVolumes): Volume[] {
   return [
     ...moduleVolumes(signer.module),
     // Only the service PIN is mounted. The account PIN is available only through a user's password.
@@ -73,7 +73,7 @@ export function signerVolumes(signer: SignerVolumes): Record<string, unknown>[] 
 }
 
 /** The password is optional, so that a missing Secret does not keep a validator from starting. */
-function databasePassword({ name, key, fingerprintKeySecret }: DatabasePassword): Record<string, unknown>[] {
+function databasePassword({ name, key, fingerprintKeySecret }: DatabasePassword): Volume[] {
   const items = [{ key, path: 'password' }];
   return [
     { name: 'database-password', secret: { secretName: name, defaultMode: SECRET_MODE, items, optional: true } },
@@ -81,24 +81,24 @@ function databasePassword({ name, key, fingerprintKeySecret }: DatabasePassword)
   ];
 }
 
-function databaseCa({ name, key }: { readonly name: string; readonly key: string }): Record<string, unknown> {
+function databaseCa({ name, key }: { readonly name: string; readonly key: string }): Volume {
   return { name: 'database-ca', configMap: { name, defaultMode: 0o444, items: [{ key, path: 'ca.crt' }] } };
 }
 
-export function secret(name: string, secretName: string, keys?: readonly string[]): Record<string, unknown> {
+export function secret(name: string, secretName: string, keys?: readonly string[]): Volume {
   const items = keys?.map((key) => ({ key, path: key }));
   return { name, secret: { secretName, defaultMode: SECRET_MODE, ...(items ? { items } : {}) } };
 }
 
-export function configMap(name: string, configMapName: string): Record<string, unknown> {
+export function configMap(name: string, configMapName: string): Volume {
   return { name, configMap: { name: configMapName, defaultMode: 0o444 } };
 }
 
 export const issuersMount: VolumeMount = { name: 'issuers', mountPath: doorPaths.issuers, readOnly: true };
-export const issuersVariable = { name: ISSUERS_FILE_VARIABLE, value: `${doorPaths.issuers}/${ISSUERS_KEY}` };
+export const issuersVariable: EnvVar = { name: ISSUERS_FILE_VARIABLE, value: `${doorPaths.issuers}/${ISSUERS_KEY}` };
 
 /** The Secret is optional, so that a validator never waits for it. Until it exists, the gateway accepts no token. */
-export function issuersVolume(gateway: string): Record<string, unknown> {
+export function issuersVolume(gateway: string): Volume {
   const secretName = objectNames.issuers(gateway);
   return { name: issuersMount.name, secret: { secretName, defaultMode: SECRET_MODE, optional: true } };
 }

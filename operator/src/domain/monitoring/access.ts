@@ -18,7 +18,7 @@ export interface MonitoringDeps extends CertificateDeps {
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
   readonly config: { readonly namespace: string; readonly monitoringNamespace?: string | undefined };
   readonly informers: {
-    of<T extends KubeObject = KubeObject>(type: ResourceType): Pick<InformerView<T>, 'get' | 'list'>;
+    of<T extends KubeObject>(type: ResourceType<T>): Pick<InformerView<T>, 'get' | 'list'>;
   };
 }
 
@@ -52,7 +52,7 @@ export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void
     .of(CONFIGMAPS)
     .list()
     .filter(({ metadata }) => metadata.name === objectNames.organizationCa)
-    .flatMap(({ data }) => (typeof data?.['ca.crt'] === 'string' ? [data['ca.crt'] as string] : []));
+    .flatMap(({ data }) => data?.['ca.crt'] ?? []);
   if (authorities.length === 0) return;
   const about = { apiVersion: 'v1', kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
   await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...authorities].sort()) } }));

@@ -1,46 +1,24 @@
 /** Exports the state of resources and their pods as metrics, so that alerts and dashboards need no other exporter. */
 
-import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { Gauge, type Registry } from 'prom-client';
 import { freshBlockLimit } from '../consensus/block-age.ts';
 import { timingInForce } from '../consensus/timing-in-force.ts';
 import { attestationEnds } from '../directory/attestations.ts';
 
+type CustomResource = Consortium | QuorumNode | TesseraNode | HsmSigner | QuorumBackup;
+
 export interface ResourceSources {
   /** Custom resources of all kinds. */
-  resources(): readonly KubeObject[];
+  resources(): readonly CustomResource[];
   /** Pods in the organizations' namespaces. */
-  pods(): readonly KubeObject[];
-}
-
-type WithStatus = KubeObject & {
-  spec?: {
-    consortiumRef?: { name?: string };
-    organization?: string;
-    attestations?: ConsortiumSpec['attestations'];
-    documents?: ConsortiumSpec['documents'];
-  };
-  status?: { conditions?: readonly Condition[] };
-};
-
-type PodStatus = KubeObject & {
-  status?: {
-    containerStatuses?: readonly ContainerStatus[];
-    initContainerStatuses?: readonly ContainerStatus[];
-  };
-};
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly state?: { readonly terminated?: Termination };
-  readonly lastState?: { readonly terminated?: Termination };
-}
-
-interface Termination {
-  readonly exitCode: number;
-  readonly finishedAt?: string | null;
+  pods(): readonly Pod[];
 }
 
 const value = { True: 1, False: 0, Unknown: -1 } as const;
@@ -51,7 +29,7 @@ const value = { True: 1, False: 0, Unknown: -1 } as const;
  */
 export function resourceMetrics(registry: Registry, { resources, pods }: ResourceSources): void {
   const registers = [registry];
-  const consortiums = () => resources().filter(({ kind }) => kind === 'Consortium') as (Consortium & KubeObject)[];
+  const consortiums = () => resources().filter((resource) => resource.kind === 'Consortium');
   const condition: Gauge = new Gauge({
     name: 'quorum_condition',
     help: 'Conditions of resources: 1 True, 0 False, -1 Unknown.',
@@ -59,9 +37,9 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
     registers,
     collect: () => {
       condition.reset();
-      for (const resource of resources() as WithStatus[]) {
+      for (const resource of resources()) {
         for (const { type, status, reason } of resource.status?.conditions ?? []) {
-          condition.set({ ...who(resource), type, reason: reason ?? '' }, value[status as keyof typeof value] ?? -1);
+          condition.set({ ...who(resource), type, reason: reason ?? '' }, value[status] ?? -1);
         }
       }
     },
@@ -73,9 +51,8 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
     registers,
     collect: () => {
       attestation.reset();
-      for (const { metadata, kind, spec } of resources() as WithStatus[]) {
-        if (kind !== 'Consortium') continue;
-        for (const { control, subject, end } of attestationEnds(spec ?? {})) {
+      for (const { metadata, spec } of consortiums()) {
+        for (const { control, subject, end } of attestationEnds(spec)) {
           attestation.set({ consortium: metadata.name, control, subject }, end.getTime() / 1000);
         }
       }
@@ -110,7 +87,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
     registers,
     collect: () => {
       failed.reset();
-      for (const pod of pods() as PodStatus[]) {
+      for (const pod of pods()) {
         for (const { container, exitCode, seconds } of failures(pod)) {
           const has = pod.metadata.labels ?? {};
           failed.set(
@@ -130,13 +107,15 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
 }
 
-function who({ kind, metadata, spec }: WithStatus): Record<string, string> {
+function who(resource: CustomResource): Record<string, string> {
+  const { kind, metadata } = resource;
+  const member = resource.kind === 'Consortium' ? undefined : resource.spec;
   return {
-    kind: String(kind),
+    kind,
     namespace: metadata.namespace ?? '',
     name: metadata.name,
-    consortium: spec?.consortiumRef?.name ?? (kind === 'Consortium' ? metadata.name : ''),
-    organization: spec?.organization ?? '',
+    consortium: member?.consortiumRef.name ?? metadata.name,
+    organization: member?.organization ?? '',
   };
 }
 
@@ -144,7 +123,7 @@ function who({ kind, metadata, spec }: WithStatus): Record<string, string> {
  * Lists the containers whose last exit code was not 0. A program that does not handle SIGTERM exits with 143, but geth
  * handles it and exits with 0.
  */
-function failures({ status }: PodStatus): { container: string; exitCode: number; seconds: number }[] {
+function failures({ status }: Pod): { container: string; exitCode: number; seconds: number }[] {
   const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   return all.flatMap(({ name, state, lastState }) => {
     const ended = state?.terminated ?? lastState?.terminated;

@@ -1,6 +1,6 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { type Authority, checkAuthority } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { backdated, needsBackdating } from './backdate.ts';
 import { certificatesOf, inspect } from './inspect.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
@@ -47,7 +47,7 @@ export interface IssuingAuthority extends Authority {
  * @returns undefined if `tls.crt` or `tls.key` is missing
  * @throws Error if the content is unusable; the message quotes no key
  */
-export function authorityState(secret: KubeObject): AuthorityState | undefined {
+export function authorityState(secret: Secret): AuthorityState | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
   checkAuthority(pair);
@@ -92,7 +92,7 @@ export function bundle(pems: readonly string[]): string {
 }
 
 /** Reads the issuing CA and the trust bundle from a Secret. */
-export function issuingAuthority(secret: KubeObject | undefined): IssuingAuthority | undefined {
+export function issuingAuthority(secret: Secret | undefined): IssuingAuthority | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
   const [next, previous] = [NEXT_CERTIFICATE, PREVIOUS_CERTIFICATE].map((key) => secretText(secret, key));
@@ -109,9 +109,9 @@ export type AuthorityChange =
   | { readonly kind: 'finish' };
 
 /** Builds the patch for a step. It includes the resource version, so that one of two concurrent writers fails. */
-export function authorityPatch(secret: KubeObject, change: AuthorityChange): object {
+export function authorityPatch(secret: Secret, change: AuthorityChange): object {
   const { resourceVersion, annotations = {} } = secret.metadata;
-  const patch = (values: { [name: string]: string | null }, data?: Record<string, string | null>) => ({
+  const patch = (values: { [name: string]: string | null }, data?: Record<string, string | null | undefined>) => ({
     metadata: { resourceVersion, annotations: values },
     ...(data ? { data } : {}),
   });
@@ -133,9 +133,9 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
       return patch(
         { [TRUSTED_ANNOTATION]: null },
         {
-          'tls.crt': secret.data[NEXT_CERTIFICATE],
-          'tls.key': secret.data[NEXT_KEY],
-          [PREVIOUS_CERTIFICATE]: secret.data['tls.crt'],
+          'tls.crt': secret.data?.[NEXT_CERTIFICATE],
+          'tls.key': secret.data?.[NEXT_KEY],
+          [PREVIOUS_CERTIFICATE]: secret.data?.['tls.crt'],
           [NEXT_CERTIFICATE]: null,
           [NEXT_KEY]: null,
         },
@@ -148,7 +148,7 @@ export function authorityPatch(secret: KubeObject, change: AuthorityChange): obj
 }
 
 /** Backdates the Secret's CA certificates that are not yet valid. Returns them by Secret key. */
-function backdatedCertificates(secret: KubeObject, now: Date): Record<string, string> {
+function backdatedCertificates(secret: Secret, now: Date): Record<string, string> {
   const pairs = [
     ['tls.crt', 'tls.key'],
     [NEXT_CERTIFICATE, NEXT_KEY],

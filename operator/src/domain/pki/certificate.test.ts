@@ -1,6 +1,8 @@
 import { labels, OPERATOR_URI } from '@quorum-operator/common/base/names.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -20,8 +22,8 @@ const day = 86_400_000;
 
 /** In-memory Secrets behind the client and applier interfaces. Counts writes. */
 class Secrets implements OperatorAuthorityDeps {
-  readonly objects = new Map<string, KubeObject>();
-  readonly configMaps = new Map<string, KubeObject>();
+  readonly objects = new Map<string, Secret>();
+  readonly configMaps = new Map<string, ConfigMap>();
   readonly #kinds: Record<string, Map<string, KubeObject>> = { Secret: this.objects, ConfigMap: this.configMaps };
   readonly config = { namespace: 'operator', trustSpreadSeconds: 600 };
   writes = 0;
@@ -31,31 +33,31 @@ class Secrets implements OperatorAuthorityDeps {
     get: async <T extends KubeObject>(type: ResourceType, key: Key) => {
       return this.#kinds[type.kind]?.get(keyString(key)) as T | undefined;
     },
-    patch: async <T extends KubeObject>(_: ResourceType, key: Key, change: KubeObject) => {
+    patch: async <T extends KubeObject>(_: ResourceType, key: Key, change: UntypedObject) => {
       this.writes += 1;
       const live = this.objects.get(keyString(key))!;
       expect(change.metadata.resourceVersion).toBe(live.metadata.resourceVersion);
-      for (const [name, value] of Object.entries(change.data ?? {})) {
-        if (value === null) delete live.data[name];
-        else live.data[name] = value;
+      for (const [name, value] of Object.entries<string | null>(change.data ?? {})) {
+        if (value === null) delete live.data![name];
+        else live.data![name] = value;
       }
       const annotations = { ...live.metadata.annotations, ...change.metadata.annotations };
       live.metadata.annotations = Object.fromEntries(Object.entries(annotations).filter(([, value]) => value !== null));
-      return live as T;
+      return live as KubeObject as T;
     },
   };
 
   readonly applier = {
     apply: async <T extends KubeObject>(_: ResourceType, object: KubeObject) => {
       this.writes += 1;
-      this.objects.set(keyString(keyOf(object)), object);
+      this.objects.set(keyString(keyOf(object)), object as Secret);
       return { object: object as T, changed: true };
     },
     createOnly: async <T extends KubeObject>(_: ResourceType, object: KubeObject) => {
       const existing = this.objects.get(keyString(keyOf(object)));
-      if (existing) return { object: existing as T, created: false };
+      if (existing) return { object: existing as KubeObject as T, created: false };
       this.writes += 1;
-      this.objects.set(keyString(keyOf(object)), object);
+      this.objects.set(keyString(keyOf(object)), object as Secret);
       return { object: object as T, created: true };
     },
   };
@@ -98,7 +100,7 @@ describe('ensureCertificate', () => {
     expect(first).toMatchObject({ secretName: 'node-tls', notAfter: '2026-05-30T00:00:00Z', renewed: true });
     const secret = secrets.objects.get('ns/node-tls')!;
     expect(secret.type).toBe('kubernetes.io/tls');
-    expect(Object.keys(secret.data)).toEqual(['tls.crt', 'tls.key', 'ca.crt']);
+    expect(Object.keys(secret.data!)).toEqual(['tls.crt', 'tls.key', 'ca.crt']);
     const ca = tlsPair(secrets.objects.get('ns/organization-ca'))!.certificatePem;
     expect(belongsTogether(secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!, ca)).toBe(true);
     expect(secretText(secret, 'ca.crt')).toBe(ca);
@@ -143,9 +145,9 @@ describe('ensureCertificate', () => {
     await ensureCertificate(secrets, request);
     await secrets.authority('demo/alpha');
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
-    secrets.objects.get('ns/node-tls')!.data['tls.key'] = Buffer.from('nonsense').toString('base64');
+    secrets.objects.get('ns/node-tls')!.data!['tls.key'] = Buffer.from('nonsense').toString('base64');
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
-    delete secrets.objects.get('ns/node-tls')!.data['tls.crt'];
+    delete secrets.objects.get('ns/node-tls')!.data!['tls.crt'];
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
     expect((await ensureCertificate(secrets, request)).renewed).toBe(false);
   });
@@ -154,7 +156,7 @@ describe('ensureCertificate', () => {
     const first = await ensureCertificate(secrets, request);
     const next = await createAuthority({ commonName: 'demo/alpha', unit: 'next', now: start, days: 3650 });
     const authority = secrets.objects.get('ns/organization-ca')!;
-    Object.assign(authority.data, secretData({ 'next.crt': next.certificatePem, 'next.key': next.keyPem }));
+    Object.assign(authority.data!, secretData({ 'next.crt': next.certificatePem, 'next.key': next.keyPem }));
     const second = await ensureCertificate(secrets, request);
     expect(second).toMatchObject({ renewed: false, fingerprint: first.fingerprint });
     expect(second.trusts).not.toBe(first.trusts);
@@ -205,7 +207,7 @@ describe('ensureCertificate', () => {
     secrets.time = renewAt;
     const authority = secrets.objects.get('ns/organization-ca')!;
     const { data } = structuredClone(authority);
-    Object.assign(authority.data, secretData({ 'tls.key': 'hunter2' }));
+    Object.assign(authority.data!, secretData({ 'tls.key': 'hunter2' }));
     const attempt = ensureCertificate(secrets, request);
     await expect(attempt).rejects.toThrow(AuthorityUnusableError);
     await expect(attempt).rejects.toThrow('Secret ns/node-tls');
@@ -284,7 +286,7 @@ describe('ensureCertificate', () => {
     expect(await keepCertificate(deps, unnamed)).toMatchObject({ renewed: true });
     const kept = secrets.objects.get('ns/node-tls')!;
     expect(inspect(secretText(kept, 'tls.crt')!)).toMatchObject({ commonName: 'node', issuer: 'CN=next' });
-    kept.data['tls.crt'] = 'damaged';
+    kept.data!['tls.crt'] = 'damaged';
     expect(await keepCertificate(deps, unnamed)).toMatchObject({ renewed: true });
 
     await secrets.authority('third');
@@ -339,7 +341,7 @@ describe("the operator's CA", () => {
 
   it('is reported and not replaced when it is damaged', async () => {
     await ensureOperatorAuthority(secrets);
-    delete secrets.objects.get('operator/quorum-operator-ca')!.data['tls.key'];
+    delete secrets.objects.get('operator/quorum-operator-ca')!.data!['tls.key'];
     await expect(ensureOperatorAuthority(secrets)).rejects.toThrow('operator/quorum-operator-ca');
   });
 });

@@ -1,5 +1,6 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../workload/manifest.ts';
@@ -63,7 +64,7 @@ export async function ensureCertificate(
  */
 export async function keepCertificate(
   deps: CertificateDeps,
-  request: Omit<CertificateRequest, 'commonName'>,
+  request: Omit<CertificateRequest, 'commonName'> & { readonly owner?: (KubeObject & { spec?: unknown }) | undefined },
 ): Promise<EnsuredCertificate | undefined> {
   const { namespace, secretName, owner } = request;
   const live = deps.informers?.of(SECRETS).get({ namespace, name: secretName });
@@ -72,7 +73,7 @@ export async function keepCertificate(
   return ensureCertificate(deps, { ...request, commonName: commonNameOf(live) ?? secretName });
 }
 
-function commonNameOf(secret: KubeObject): string | undefined {
+function commonNameOf(secret: Secret): string | undefined {
   try {
     return inspect(secretText(secret, 'tls.crt') ?? '').commonName;
   } catch {
@@ -102,7 +103,7 @@ async function renew(
   deps: CertificateDeps,
   request: CertificateRequest,
   source: IssuingAuthority,
-  live: KubeObject | undefined,
+  live: Secret | undefined,
 ): Promise<EnsuredCertificate> {
   const trust = source.bundle ?? source.certificatePem;
   const held = goodLeaf(live, request, source, deps.now());
@@ -113,7 +114,7 @@ async function renew(
   return ensured(request.secretName, inspect(leaf.certificatePem), trust, held === undefined);
 }
 
-function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate, trust: string): KubeObject {
+function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate, trust: string): Secret {
   const { namespace, secretName: name, labels, owner } = request;
   const renewedFor = renewalRequest(request);
   const annotations = renewedFor === undefined ? undefined : { [RENEWED_ANNOTATION]: renewedFor };
@@ -134,7 +135,7 @@ async function certificateSource(
   const key = { namespace, name: objectNames.organizationCa };
   const configMap = deps.informers?.of(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
   const issuer = configMap && issuerOf(configMap);
-  if (issuer) return { issuer, bundle: String(configMap.data?.['ca.crt'] ?? '') };
+  if (issuer) return { issuer, bundle: configMap.data?.['ca.crt'] ?? '' };
   const authority = issuingAuthority(await readSecret(deps, { ...key, namespace: authorityNamespace }));
   if (authority) return authority;
   throw new AuthorityMissingError(
@@ -145,10 +146,7 @@ async function certificateSource(
 /**
  * Reads a Secret from the cache, or else from the API server, so that a lagging cache cannot cause a second issuance.
  */
-async function readSecret(
-  deps: Pick<CertificateDeps, 'client' | 'informers'>,
-  key: Key,
-): Promise<KubeObject | undefined> {
+async function readSecret(deps: Pick<CertificateDeps, 'client' | 'informers'>, key: Key): Promise<Secret | undefined> {
   return deps.informers?.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }
 
@@ -168,7 +166,7 @@ async function issue(request: CertificateRequest, authority: IssuingAuthority, n
 
 /** Returns the Secret's leaf, or undefined if it must be reissued. */
 function goodLeaf(
-  live: KubeObject | undefined,
+  live: Secret | undefined,
   request: CertificateRequest,
   authority: IssuingAuthority,
   now: Date,

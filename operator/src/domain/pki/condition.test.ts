@@ -1,7 +1,7 @@
 import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { type CertificateView, certificatesValid, nextChange } from './condition.ts';
+import { type CertificateView, certificatesValid } from './condition.ts';
 import { type GivenCertificate, givenCertificate } from './given.ts';
 import { LIFE_ANNOTATION } from './life.ts';
 import type { EnsuredCertificate } from './request.ts';
@@ -95,18 +95,10 @@ describe('condition CertificatesValid', () => {
     expect(certificatesValid(view({ owner, certificates: [] })).message).toContain('from 5m to 365d');
   });
 
-  it('next changes when a user-provided certificate nears expiry and when it expires', () => {
-    expect(nextChange(undefined, now)).toBeUndefined();
-    expect(nextChange([given(30)], now)).toEqual(days(9));
-    expect(nextChange([given(10)], now)).toEqual(days(10));
-    expect(nextChange([given(-1)], now)).toBeUndefined();
-  });
-
   it('warns about a CloudNativePG certificate only after its renewal, due seven days before expiry, is missed', () => {
     const renewed = (end: number) => [{ ...given(end), renewed: true }];
     expect(certificatesValid(view({ given: renewed(7) }))).toMatchObject({ reason: 'CertificatesValid' });
     expect(certificatesValid(view({ given: renewed(5) }))).toMatchObject({ reason: 'CertificateExpiring' });
-    expect(nextChange(renewed(10), now)).toEqual(days(4));
   });
 });
 
@@ -136,7 +128,7 @@ describe('status.certificates', () => {
 
 describe('a user-provided certificate', () => {
   let authority: Authority;
-  const secret = (data: Record<string, string>): KubeObject => ({
+  const secret = (data: Record<string, string>): Secret => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'own-tls' },
@@ -165,7 +157,7 @@ describe('a user-provided certificate', () => {
     expect(givenCertificate('own-tls', own)).toMatchObject({ kind: 'usable', renewed: true });
   });
 
-  it.each<[string, (one: string, other: string) => KubeObject | undefined, string]>([
+  it.each<[string, (one: string, other: string) => Secret | undefined, string]>([
     ['is missing', () => undefined, 'exist'],
     ['has no key', (one) => secret({ 'tls.crt': one }), 'missing.*tls.key'],
     ['is not PEM', (_, key) => secret({ 'tls.crt': 'x', 'tls.key': key }), 'tls.crt.*PEM certificate'],

@@ -70,14 +70,6 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
   );
 }
 
-/** Returns the next time at which a user-provided certificate changes the condition, if any. */
-export function nextChange(given: readonly GivenCertificate[] | undefined, now: Date): Date | undefined {
-  const times = (given ?? [])
-    .flatMap((one) => (one.kind === 'usable' ? [one.notAfter.getTime() - warningMs(one), one.notAfter.getTime()] : []))
-    .filter((time) => time > now.getTime());
-  return times.length > 0 ? new Date(Math.min(...times)) : undefined;
-}
-
 function told(status: 'True' | 'False', reason: CertificateReason, message: string) {
   return { type: 'CertificatesValid', status, reason: certificateReasons[reason], message };
 }

@@ -3,7 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
 import { authorityState } from './authority.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
@@ -27,7 +28,7 @@ const leafOf = (authority: Authority, time: Date) =>
     dnsNames: ['localhost'],
     usages: ['server'],
   });
-const secretOf = (data: Record<string, string>): KubeObject => ({
+const secretOf = (data: Record<string, string>): Secret => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { namespace: 'ns', name: 'ca' },
@@ -38,8 +39,8 @@ const decide = (state: RotationView['state']) =>
 
 /** Fakes controller dependencies with in-memory Secrets. */
 function cluster(time: Date) {
-  const secrets = new Map<string, KubeObject>();
-  const put = async (_: ResourceType, object: KubeObject) => {
+  const secrets = new Map<string, Secret>();
+  const put = async (_: ResourceType, object: Secret) => {
     deps.writes += 1;
     secrets.set(object.metadata.name, object);
     return { object, created: true };
@@ -53,7 +54,7 @@ function cluster(time: Date) {
     applier: { apply: put, createOnly: put },
     client: {
       get: async (_: ResourceType, { name }: Key) => secrets.get(name),
-      patch: async (type: ResourceType, { name }: Key, { data }: KubeObject) => {
+      patch: async (type: ResourceType, { name }: Key, { data }: Secret) => {
         const live = secrets.get(name)!;
         return (await put(type, { ...live, data: { ...live.data, ...data } })).object;
       },

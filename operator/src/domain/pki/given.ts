@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { memoize } from '@quorum-operator/common/base/memoize.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { tlsPair } from './secrets.ts';
 
 /** A certificate from a user's Secret, without its key. The operator neither issues nor replaces it. */
@@ -19,7 +19,7 @@ export type GivenCertificate =
  * Reads the certificate in a user's Secret. Error messages never quote the Secret.
  * @param now if given, a certificate that is not yet valid is unusable
  */
-export function givenCertificate(secretName: string, secret: KubeObject | undefined, now?: Date): GivenCertificate {
+export function givenCertificate(secretName: string, secret: Secret | undefined, now?: Date): GivenCertificate {
   const unusable = (message: string): GivenCertificate => ({ kind: 'unusable', secretName, message });
   if (!secret) return unusable('does not exist');
   const pair = tlsPair(secret);
@@ -36,7 +36,7 @@ export function givenCertificate(secretName: string, secret: KubeObject | undefi
   };
 }
 
-function isOfCloudNativePg({ metadata }: KubeObject): boolean {
+function isOfCloudNativePg({ metadata }: Secret): boolean {
   return metadata.ownerReferences?.some(({ apiVersion }) => apiVersion.startsWith('postgresql.cnpg.io/')) === true;
 }
 

@@ -1,8 +1,8 @@
 /** Finds the Secrets and pods that still use a certificate of a given CA. */
 
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { CERTIFICATE_ANNOTATION, PROBE } from './annotations.ts';
 import { inspect, issuedBy } from './inspect.ts';
@@ -38,7 +38,7 @@ export function holding(deps: GatherDeps, previous: string, namespaces: readonly
  * Lists the Secrets with leaf certificates. A backup's certificate counts only while its pod runs, or a one-off backup
  * would block a rotation forever.
  */
-export function leaves(deps: GatherDeps, namespaces: readonly string[]): KubeObject[] {
+export function leaves(deps: GatherDeps, namespaces: readonly string[]): Secret[] {
   return namespaces
     .flatMap((namespace) => deps.informers.of(SECRETS).list(namespace))
     .filter(
@@ -48,14 +48,14 @@ export function leaves(deps: GatherDeps, namespaces: readonly string[]): KubeObj
     .filter((secret) => !isOfBackup(secret) || isBeingMade(deps, secret));
 }
 
-function isBeingMade(deps: GatherDeps, { metadata }: KubeObject): boolean {
+function isBeingMade(deps: GatherDeps, { metadata }: Secret): boolean {
   const backup = metadata.labels?.[labels.instance];
   return pods(deps, metadata.namespace!).some(
     (pod) => isOfBackup(pod) && pod.metadata.labels?.[labels.instance] === backup,
   );
 }
 
-export function pods(deps: GatherDeps, namespace: string): KubeObject[] {
+export function pods(deps: GatherDeps, namespace: string): Pod[] {
   return deps.informers
     .of(PODS)
     .list(namespace)

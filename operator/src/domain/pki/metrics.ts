@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { Gauge, type Registry } from 'prom-client';
 import { inspect } from './inspect.ts';
 import { isOfBackup, secretText } from './secrets.ts';
@@ -6,7 +6,7 @@ import type { CertificateStatus } from './status.ts';
 
 interface CertificateSources {
   /** Secrets of all organizations' namespaces. */
-  secrets(): readonly KubeObject[];
+  secrets(): readonly Secret[];
   /** Certificates whose Secrets are not cached, taken from resource statuses. */
   others(): readonly (Pick<CertificateStatus, 'name' | 'notAfter'> & { readonly namespace: string })[];
 }
@@ -14,8 +14,8 @@ interface CertificateSources {
 /** Registers `quorum_certificate_not_after_seconds`, the expiry time of each certificate that the operator manages. */
 export function certificateMetrics(registry: Registry, sources: CertificateSources): void {
   // Cached by object identity. A changed Secret is a new object.
-  const parsed = new WeakMap<KubeObject, number | undefined>();
-  const expiry = (secret: KubeObject): number | undefined => {
+  const parsed = new WeakMap<Secret, number | undefined>();
+  const expiry = (secret: Secret): number | undefined => {
     if (!parsed.has(secret)) parsed.set(secret, expiryOf(secret));
     return parsed.get(secret);
   };
@@ -38,7 +38,7 @@ export function certificateMetrics(registry: Registry, sources: CertificateSourc
   });
 }
 
-function expiryOf(secret: KubeObject): number | undefined {
+function expiryOf(secret: Secret): number | undefined {
   const pem = secret.type === 'kubernetes.io/tls' && !isOfBackup(secret) ? secretText(secret, 'tls.crt') : undefined;
   try {
     return pem === undefined ? undefined : Math.floor(inspect(pem).notAfter.getTime() / 1000);

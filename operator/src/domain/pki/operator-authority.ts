@@ -1,7 +1,7 @@
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { labels, MANAGED_BY, OPERATOR_URI, objectNames } from '@quorum-operator/common/base/names.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
@@ -30,7 +30,7 @@ export interface OperatorAuthorityDeps extends CertificateDeps {
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
   readonly config: { readonly namespace: string; readonly trustSpreadSeconds: number };
   readonly informers?:
-    | { of<T extends KubeObject = KubeObject>(type: ResourceType): Pick<InformerView<T>, 'get' | 'list'> }
+    | { of<T extends KubeObject>(type: ResourceType<T>): Pick<InformerView<T>, 'get' | 'list'> }
     | undefined;
 }
 
@@ -104,7 +104,7 @@ function untrustingConfigMaps({ informers, config }: OperatorAuthorityDeps, pem:
   // A Consortium's status names the operator CA that its gateways trust.
   const own = `${config.namespace}/${objectNames.operatorCaSecret}`;
   const consortiums = informers
-    .of<Consortium & KubeObject>(CONSORTIUMS)
+    .of(CONSORTIUMS)
     .list()
     .filter(({ status }) => status?.certificates?.some(({ name }) => name === own));
   const namespaces = consortiums.flatMap(({ status }) =>
@@ -113,16 +113,12 @@ function untrustingConfigMaps({ informers, config }: OperatorAuthorityDeps, pem:
   const [wanted] = certificatesOf(pem);
   return namespaces.flatMap((namespace) => {
     const configMap = informers.of(CONFIGMAPS).get({ namespace, name: objectNames.operatorCa });
-    const trusts = certificatesOf(String(configMap?.data?.['ca.crt'] ?? '')).includes(wanted!);
+    const trusts = certificatesOf(configMap?.data?.['ca.crt'] ?? '').includes(wanted!);
     return trusts ? [] : [`ConfigMap ${namespace}/${objectNames.operatorCa}`];
   });
 }
 
-async function createOperatorAuthority(
-  deps: OperatorAuthorityDeps,
-  namespace: string,
-  name: string,
-): Promise<KubeObject> {
+async function createOperatorAuthority(deps: OperatorAuthorityDeps, namespace: string, name: string): Promise<Secret> {
   const authority = await createAuthority({ commonName: COMMON_NAME, now: deps.now(), days: AUTHORITY_DAYS });
   const secret = manifest(
     { apiVersion: 'v1', kind: 'Secret', name, namespace, labels: { [labels.managedBy]: MANAGED_BY } },

@@ -18,7 +18,7 @@ export interface CertificateDeps {
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
   readonly informers?:
     | {
-        of<T extends KubeObject = KubeObject>(type: ResourceType): Pick<InformerView<T>, 'get'>;
+        of<T extends KubeObject>(type: ResourceType<T>): Pick<InformerView<T>, 'get'>;
         /** Whether the namespace's caches have synced. */
         isFollowing?(namespace: string): boolean;
       }

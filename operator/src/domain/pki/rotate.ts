@@ -1,8 +1,9 @@
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { type AuthorityChange, authorityPatch } from './authority.ts';
 import type { RotationDecision } from './rotation.ts';
 
@@ -15,10 +16,10 @@ export const AUTHORITY_DAYS = 3650;
  */
 export async function takeRotationStep(
   deps: { readonly client: Pick<KubeClient, 'patch'>; now(): Date },
-  secret: KubeObject,
+  secret: Secret,
   decision: RotationDecision,
   commonName: string,
-): Promise<KubeObject | undefined> {
+): Promise<Secret | undefined> {
   const change = await changeOf(decision, commonName, deps.now());
   if (!change) return undefined;
   try {

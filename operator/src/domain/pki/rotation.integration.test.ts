@@ -6,7 +6,7 @@ import {
   type IssuedCertificate,
   issueCertificate,
 } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   type AuthorityState,
@@ -123,7 +123,7 @@ describe('the next step of a CA rotation', () => {
 });
 
 /** Applies a JSON merge patch to a Secret, as the API server does. */
-function merged(secret: KubeObject, patch: object): KubeObject {
+function merged(secret: Secret, patch: object): Secret {
   const { metadata, data = {} } = patch as { metadata: { annotations: object }; data?: object };
   const kept = (values: object) => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null));
   return {
@@ -173,7 +173,7 @@ describe('during a CA rotation', () => {
     });
 
   it('every certificate in use is trusted, even by a peer that is one step behind', async () => {
-    let secret: KubeObject = {
+    let secret: Secret = {
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name: 'organization-ca', namespace: 'ns', resourceVersion: '1' },
@@ -217,7 +217,7 @@ describe('during a CA rotation', () => {
   });
 
   it('the switch drops the old key, and patches include the resource version', () => {
-    const secret: KubeObject = {
+    const secret: Secret = {
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name: 'organization-ca', resourceVersion: '7', annotations: { 'quorum-operator.io/rotate': 'now' } },
@@ -227,7 +227,7 @@ describe('during a CA rotation', () => {
     expect(authorityState(begun)).toMatchObject({ request: 'now', handled: 'now', next: fresh.certificatePem });
     expect(authorityPatch(begun, { kind: 'switch' })).toMatchObject({ metadata: { resourceVersion: '7' } });
     const switched = merged(begun, authorityPatch(begun, { kind: 'switch' }));
-    expect(Object.keys(switched.data).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
+    expect(Object.keys(switched.data!).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     expect(JSON.stringify(switched.data)).not.toContain(Buffer.from(old.keyPem).toString('base64'));
     expect(stableTrustBundle(authorityState(begun)!)).toBe(stableTrustBundle(authorityState(switched)!));
     expect(shortFingerprint(issuingAuthority(switched)!.bundle!)).toBe(shortFingerprint(fresh.certificatePem));

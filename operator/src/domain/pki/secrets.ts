@@ -1,9 +1,10 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 /** Decodes a Secret value as text. Undefined if the Secret or the key is absent. */
-export function secretText(secret: KubeObject | null | undefined, key: string): string | undefined {
-  const value: unknown = secret?.data?.[key];
+export function secretText(secret: Secret | null | undefined, key: string): string | undefined {
+  const value = secret?.data?.[key];
   return typeof value === 'string' ? Buffer.from(value, 'base64').toString('utf8') : undefined;
 }
 
@@ -15,7 +16,7 @@ export function secretData(texts: Readonly<Record<string, string>>): Record<stri
 }
 
 /** Reads the certificate and key of a kubernetes.io/tls Secret. Undefined if either is missing. */
-export function tlsPair(secret: KubeObject | null | undefined): { certificatePem: string; keyPem: string } | undefined {
+export function tlsPair(secret: Secret | null | undefined): { certificatePem: string; keyPem: string } | undefined {
   const certificatePem = secretText(secret, 'tls.crt');
   const keyPem = secretText(secret, 'tls.key');
   return certificatePem && keyPem ? { certificatePem, keyPem } : undefined;

@@ -1,7 +1,9 @@
 import { type QuorumBackup, quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Job, NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { LOOK_ANNOTATION, observeStore } from './backup-looks.ts';
 
@@ -13,9 +15,9 @@ const found = (name: string) => ({ newest: { name, time: '', verified: true, con
 /** Fakes a cluster with one QuorumBackup. Jobs finish only when the test calls `end`. */
 function cluster(destination: object = VOLUME) {
   let now = START;
-  let jobs: KubeObject[] = [];
-  let pods: KubeObject[] = [];
-  const policies: KubeObject[] = [];
+  let jobs: Job[] = [];
+  let pods: Pod[] = [];
+  const policies: NetworkPolicy[] = [];
   const backup = {
     metadata: { name: 'nightly', namespace: 'demo-alpha', uid: 'u', annotations: {} as Record<string, string> },
     spec: quorumBackupSpec.parse({
@@ -28,8 +30,9 @@ function cluster(destination: object = VOLUME) {
     status: { lastBackup: { name: 'first' } } as { lastBackup?: { name: string } },
   };
   const client = {
-    apply: async (type: ResourceType, object: KubeObject) => void (type === NETWORKPOLICIES && policies.push(object)),
-    create: async (_: ResourceType, job: KubeObject) => {
+    apply: async (type: ResourceType, object: NetworkPolicy) =>
+      void (type === NETWORKPOLICIES && policies.push(object)),
+    create: async (_: ResourceType, job: Job) => {
       const creationTimestamp = new Date(now).toISOString();
       jobs.push({ ...job, metadata: { ...job.metadata, uid: job.metadata.name, creationTimestamp } });
     },
@@ -37,7 +40,9 @@ function cluster(destination: object = VOLUME) {
       jobs = jobs.filter(({ metadata }) => metadata.name !== name);
     },
   };
-  const informers = { of: (type: ResourceType) => ({ list: () => (type === JOBS ? jobs : pods) }) };
+  const informers = {
+    of: (type: ResourceType) => ({ list: () => (type === JOBS ? jobs : type === PODS ? pods : []) }),
+  };
   const deps = { client, informers, config: { sidecarImage: 'sidecar' }, now: () => new Date(now) };
   return {
     backup,
@@ -52,9 +57,9 @@ function cluster(destination: object = VOLUME) {
     end: (words: object) => {
       const job = jobs.at(-1)!;
       const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(words) };
-      const own = { ...job.spec.template.metadata.labels, 'batch.kubernetes.io/job-name': job.metadata.name };
+      const own = { ...job.spec.template.metadata!.labels, 'batch.kubernetes.io/job-name': job.metadata.name };
       const status = { containerStatuses: [{ state: { terminated } }] };
-      pods.push({ apiVersion: 'v1', kind: 'Pod', metadata: { name: job.metadata.name, labels: own }, status });
+      pods.push(partial<Pod>({ metadata: { name: job.metadata.name, labels: own }, status }));
       job.status = { conditions: [{ type: 'Complete', status: 'True' }] };
     },
     losePods: () => {

@@ -2,8 +2,8 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { FIELD_MANAGER, GROUP } from '@quorum-operator/common/base/names.ts';
 import type { StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { LOOK_FOR_ANNOTATION, lookJob, lookNetworkPolicy } from '../../../domain/backup/look-job.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import { type Look, looksOf } from '../../../domain/backup/looks.ts';
@@ -87,7 +87,7 @@ async function begin(deps: Deps, backup: QuorumBackup, lookFor: string): Promise
   });
 }
 
-async function remove({ client }: Deps, job: KubeObject): Promise<void> {
+async function remove({ client }: Deps, job: Job): Promise<void> {
   const { namespace, name, uid } = job.metadata;
   await client.delete(JOBS, { namespace: namespace!, name }, { uid: uid!, propagationPolicy: 'Background' });
 }

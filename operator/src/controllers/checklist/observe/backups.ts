@@ -1,6 +1,4 @@
-import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { BackupSeen } from '../observations.ts';
@@ -16,14 +14,14 @@ export function observeBackups(
 ): Promise<Reading<BackupSeen[]>> {
   return readings.look(`backups ${namespace} ${organization}`, async () => {
     const backups = deps.informers
-      .of<KubeObject>(QUORUMBACKUPS)
+      .of(QUORUMBACKUPS)
       .list(namespace)
-      .filter(({ metadata, spec }) => spec?.organization === organization && !metadata.deletionTimestamp);
+      .filter(({ metadata, spec }) => spec.organization === organization && !metadata.deletionTimestamp);
     if (backups.length > 0 && !deps.informers.isFollowing(namespace))
       throw new Error(`the operator cannot read resources in namespace ${namespace}`);
     return Promise.all(
       backups.map(async (backup) => {
-        const store = await observeStore(deps, backup as unknown as QuorumBackup);
+        const store = await observeStore(deps, backup);
         return { name: backup.metadata.name, ...(store ? { store } : {}) };
       }),
     );

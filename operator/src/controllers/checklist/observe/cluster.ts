@@ -22,7 +22,11 @@ export const NOBODY = 'checklist-probe.quorum-operator.io';
  */
 const AGAIN_SECONDS = 15;
 
-const PROMETHEUSRULES: ResourceType = {
+interface PrometheusRule extends KubeObject {
+  spec?: { groups?: readonly { rules?: readonly { alert?: string }[] }[] };
+}
+
+const PROMETHEUSRULES: ResourceType<PrometheusRule> = {
   group: 'monitoring.coreos.com',
   version: 'v1',
   plural: 'prometheusrules',
@@ -55,7 +59,7 @@ export async function observeCluster(
 /** The node cache is kept current by a watch, so its content counts as observed now. */
 function machinesSeen({ informers, now }: Deps): Reading<MachineSeen[]> {
   const value = informers
-    .of<KubeObject>(NODES)
+    .of(NODES)
     .list()
     .map(({ metadata }) => {
       const region = metadata.labels?.['topology.kubernetes.io/region'];
@@ -123,18 +127,14 @@ async function watchers(
     const { items } = await client.list(PODS, { namespace, labelSelector });
     return items.map((pod) => ({
       name: pod.metadata.name,
-      kubeNode: (pod.spec?.nodeName as string | undefined) ?? '',
+      kubeNode: pod.spec.nodeName ?? '',
       ready: podIsReady(pod),
     }));
   });
 }
 
-interface Group {
-  readonly rules?: readonly { readonly alert?: string }[];
-}
-
 async function alertNames({ client, config }: Deps): Promise<string[] | undefined> {
   const rule = await client.get(PROMETHEUSRULES, { namespace: config.namespace, name: RULES });
   if (rule === undefined) return undefined;
-  return ((rule.spec?.groups ?? []) as Group[]).flatMap(({ rules = [] }) => rules.flatMap(({ alert }) => alert ?? []));
+  return (rule.spec?.groups ?? []).flatMap(({ rules = [] }) => rules.flatMap(({ alert }) => alert ?? []));
 }

@@ -1,8 +1,11 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, it } from 'vitest';
 import { NOW } from '../../../../test/checklist/testing.ts';
 import { demoConsortium, hsmSigner, quorumNode } from '../../../../test/quorum-node/testing.ts';
@@ -12,7 +15,7 @@ import { observe } from './gather.ts';
 import { Reaches } from './reaches.ts';
 import { Readings } from './readings.ts';
 
-const pod = (ordinal: number, phase = 'Running'): KubeObject => ({
+const pod = (ordinal: number, phase = 'Running'): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
@@ -21,25 +24,25 @@ const pod = (ordinal: number, phase = 'Running'): KubeObject => ({
     uid: `uid-${ordinal}`,
     labels: { [labels.component]: 'tessera', [labels.instance]: 'alpha-tessera' },
   },
-  spec: {},
+  spec: { containers: [] },
   status: { phase, podIP: `10.0.0.${ordinal}` },
 });
 
 /** Fakes a cluster with one Tessera and one signer, whose pods a test can change between rounds. */
 function cluster(replicas: number, database: object = {}) {
-  const state = { pods: [] as KubeObject[], nodes: [] as KubeObject[], now: NOW };
+  const state = { pods: [] as Pod[], nodes: [] as QuorumNode[], now: NOW };
   const asked: string[] = [];
   const tessera: TesseraNode = tesseraNode();
   Object.assign(tessera.spec, { replicas, database });
   const signer = hsmSigner();
   Object.assign(signer.spec, { placement: 'Deployment', database });
   const objects = (type: ResourceType): readonly KubeObject[] => {
-    if (type === HSMSIGNERS) return [signer as unknown as KubeObject];
-    if (type === TESSERANODES) return [tessera as unknown as KubeObject];
+    if (type === HSMSIGNERS) return [signer];
+    if (type === TESSERANODES) return [tessera];
     if (type === PODS) return state.pods;
     if (type === QUORUMNODES) return state.nodes;
     if (type !== CONFIGMAPS) return [];
-    return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'organization-ca' }, data: { 'ca.crt': 'CA' } }];
+    return [partial<ConfigMap>({ metadata: { name: 'organization-ca' }, data: { 'ca.crt': 'CA' } })];
   };
   const informers = {
     isFollowing: () => false,
@@ -121,8 +124,7 @@ it('observes database pods by their declared labels, for a Tessera and for a sig
 
 it('lists the pod of a deleted node as leaving until it is gone', async () => {
   const { state, lookAtAll } = cluster(1);
-  const nodeOf = (name: string, rest: object = {}) =>
-    quorumNode({}, { name, namespace: 'demo-alpha', ...rest }) as unknown as KubeObject;
+  const nodeOf = (name: string, rest: object = {}) => quorumNode({}, { name, namespace: 'demo-alpha', ...rest });
   const podOf = (name: string, consortium = 'demo') => ({
     ...pod(0),
     metadata: {

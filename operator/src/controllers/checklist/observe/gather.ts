@@ -5,7 +5,7 @@ import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/a
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
@@ -43,28 +43,24 @@ export async function observe(
   consortium: Consortium,
 ): Promise<Seen> {
   const { name } = consortium.metadata;
-  const own = <T>(type: ResourceType): T[] =>
+  const own = <T extends QuorumNode | TesseraNode | HsmSigner>(type: ResourceType<T>): T[] =>
     deps.informers
-      .of<KubeObject>(type)
+      .of(type)
       .list()
-      .filter(
-        ({ spec, metadata }) => spec?.consortiumRef?.name === name && !metadata.deletionTimestamp,
-      ) as unknown as T[];
+      .filter(({ spec, metadata }) => spec.consortiumRef.name === name && !metadata.deletionTimestamp);
   const namespaces = namespacesOf(consortium)
     .map(({ namespace }) => namespace)
     .filter((one) => deps.informers.isFollowing(one));
-  const declaredNodes = own<QuorumNode>(QUORUMNODES);
+  const declaredNodes = own(QUORUMNODES);
   // List these before querying peers, because a pod that exits meanwhile may still appear as a peer.
   const leaving = leavingPods(deps, name, declaredNodes);
   const [nodes, tesseras, organizations, cluster] = await Promise.all([
     eachOf(declaredNodes, (node) => observeNode(deps, readings, reaches, node)),
-    eachOf(own<TesseraNode>(TESSERANODES), (tessera) => observeTessera(deps, readings, reaches, consortium, tessera)),
+    eachOf(own(TESSERANODES), (tessera) => observeTessera(deps, readings, reaches, consortium, tessera)),
     Promise.all(consortium.spec.organizations.map((one) => observeOrganization(deps, readings, consortium, one))),
     observeCluster(deps, readings, namespaces),
   ]);
-  const signers = await eachOf(own<HsmSigner>(HSMSIGNERS), (signer) =>
-    observeSigner(deps, readings, consortium, signer, nodes),
-  );
+  const signers = await eachOf(own(HSMSIGNERS), (signer) => observeSigner(deps, readings, consortium, signer, nodes));
   return {
     now: deps.now(),
     consortium: { kind: 'Consortium', namespace: '', name, declared: consortium },
@@ -85,7 +81,7 @@ function leavingPods(
 ): string[] {
   const staying = new Set(nodes.map(({ metadata: { namespace, name } }) => `${namespace}/${podName(name)}`));
   return informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list()
     .filter(
       ({ metadata }) =>
@@ -99,7 +95,7 @@ function leavingPods(
 /** Reads a pod from the cache, which a watch keeps current. While a pod is being replaced, its last reading is used. */
 function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: string): Promise<Reading<PodSeen>> {
   return readings.look(`pod ${namespace}/${name}`, async () => {
-    const pod = deps.informers.of<KubeObject>(PODS).get({ namespace, name });
+    const pod = deps.informers.of(PODS).get({ namespace, name });
     if (pod === undefined) throw new Error(`pod ${name} does not exist`);
     return podSeen(pod);
   });
@@ -107,8 +103,8 @@ function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: 
 
 function targetOf(deps: ObserveDeps, namespace: string, service: string, pod: PodSeen): DoorTarget | undefined {
   const authority = deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-  const caBundle: unknown = authority?.data?.['ca.crt'];
-  if (typeof caBundle !== 'string' || pod.address === undefined) return undefined;
+  const caBundle = authority?.data?.['ca.crt'];
+  if (caBundle === undefined || pod.address === undefined) return undefined;
   return { address: pod.address, servername: `${service}.${namespace}.svc`, caBundle };
 }
 
@@ -167,7 +163,7 @@ function managerPods(
 ): string[] {
   const declared = Array.from({ length: spec.replicas }, (_, index) => `${name}-${index}`);
   const running = informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list(namespace)
     .filter(
       (pod) =>
@@ -208,7 +204,7 @@ async function observeSigner(
   const { name, namespace = '' } = declared.metadata;
   const beside = nodes.filter((node) => node.namespace === namespace && node.declared.spec.signerRef?.name === name);
   const pods = deps.informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list(namespace)
     .filter(
       (pod) =>

@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
 import { expect, it } from 'vitest';
 import { NOW } from '../../../../test/checklist/testing.ts';
@@ -14,13 +14,13 @@ const key = generateTesseraKey();
 const privateKey = key.privateKey.toString('base64');
 const sealed = { name: 'first', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
 const plain = { name: 'first', secretRef: { name: 'alpha-tessera-key' } };
-const holds = (object: KubeObject, declared: object, publicKey = key.publicKey) =>
+const holds = (object: Secret | ConfigMap, declared: object, publicKey = key.publicKey) =>
   holdsLeftKey(object, tesseraNode({ keys: [declared] }), keysOf(publicKey));
 const keysOf = (publicKey: string): KeySeen[] => [{ name: 'first', publicKey }];
 
 const encoded = (data: Record<string, string>) =>
   Object.fromEntries(Object.entries(data).map(([name, text]) => [name, Buffer.from(text).toString('base64')]));
-const secret = (data: Record<string, string>, labels: Record<string, string> = {}): KubeObject => ({
+const secret = (data: Record<string, string>, labels: Record<string, string> = {}): Secret => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { name: 'held', labels },
@@ -31,7 +31,7 @@ it('finds a now-sealed key in a Secret or ConfigMap, raw or inside a key file', 
   const file = JSON.stringify({ type: 'unlocked', data: { bytes: privateKey } });
   expect(holds(secret({ privateKey }), sealed)).toBe(true);
   expect(holds(secret({ 'tessera.key': file }), sealed)).toBe(true);
-  const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'held' }, data: { file } };
+  const map: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'held' }, data: { file } };
   expect(holds(map, sealed)).toBe(true);
 });
 

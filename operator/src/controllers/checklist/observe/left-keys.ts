@@ -1,8 +1,8 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { generationOf, KEY_LABEL } from '../../../domain/tessera/key-names.ts';
@@ -30,7 +30,10 @@ export function observeLeftKeys(
   const { name, namespace = '' } = tessera.metadata;
   return readings.atMost(`left keys ${namespace}/${name}`, EVERY_SECONDS, async () => {
     if ('error' in keys) throw new Error(keys.error);
-    const lists = await Promise.all([SECRETS, CONFIGMAPS].map((type) => client.listAll(type, { namespace })));
+    const lists = await Promise.all([
+      client.listAll(SECRETS, { namespace }),
+      client.listAll(CONFIGMAPS, { namespace }),
+    ]);
     return lists.flatMap(({ items }) =>
       items
         .filter((one) => holdsLeftKey(one, tessera, keys.value))
@@ -40,7 +43,7 @@ export function observeLeftKeys(
 }
 
 export function holdsLeftKey(
-  object: KubeObject,
+  object: Secret | ConfigMap,
   { metadata, spec }: Declared<TesseraNode>,
   keys: readonly KeySeen[],
 ): boolean {
@@ -65,9 +68,12 @@ export function holdsLeftKey(
  * Returns each value as text, and also decoded as a UTF-16 key file. kubectl puts such a file in a ConfigMap's
  * `binaryData`.
  */
-function textsOf({ kind, data, binaryData }: KubeObject): string[] {
+function textsOf(object: Secret | ConfigMap): string[] {
   const decode = (values: Record<string, string> | undefined, encoding: BufferEncoding): Buffer[] =>
     Object.values(values ?? {}).map((value) => Buffer.from(value, encoding));
-  const files = [...decode(data, kind === 'Secret' ? 'base64' : 'utf8'), ...decode(binaryData, 'base64')];
+  const files =
+    object.kind === 'Secret'
+      ? decode(object.data, 'base64')
+      : [...decode(object.data, 'utf8'), ...decode(object.binaryData, 'base64')];
   return files.flatMap((file) => [file.toString('latin1'), ...(file.includes(0) ? [asciiText(file)] : [])]);
 }

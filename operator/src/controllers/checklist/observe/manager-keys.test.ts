@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, it } from 'vitest';
 import { NOW } from '../../../../test/checklist/testing.ts';
 import { PUBLIC_KEY, tesseraNode } from '../../../../test/tessera-node/testing.ts';
@@ -22,7 +22,7 @@ const vault = {
   },
 };
 
-const secret = (name: string, time: string, data: Record<string, string>): KubeObject => ({
+const secret = (name: string, time: string, data: Record<string, string>): Secret => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: {

@@ -1,3 +1,5 @@
+import type { PersistentVolume, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { goodWorld, NOW } from '../../../../test/checklist/testing.ts';
 import { metricsSeen } from './metrics-text.ts';
@@ -7,16 +9,12 @@ import { podSeen } from './pods.ts';
 import { forbidden, permitted } from './reaches.ts';
 import { volumeSeen } from './volumes.ts';
 
-const object = (kind: string, rest: object) => ({
-  apiVersion: 'v1',
-  kind,
-  metadata: { name: 'x', namespace: 'ns' },
-  ...rest,
-});
+const metadata = { name: 'x', namespace: 'ns' };
 
 describe('a pod observation', () => {
   const digest = `sha256:${'a'.repeat(64)}`;
-  const pod = object('Pod', {
+  const pod = partial<Pod>({
+    metadata,
     spec: {
       nodeName: 'machine',
       initContainers: [
@@ -52,10 +50,10 @@ describe('a pod observation', () => {
 
   it('has the times of creation, readiness and deletion', () => {
     const [createdAt, readyAt, endsAt] = [1, 2, 3].map((minute) => `2026-06-01T12:0${minute}:00.000Z`);
-    const metadata = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
+    const times = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
     const told = (status: string) => {
       const conditions = [{ type: 'Ready', status, lastTransitionTime: readyAt }];
-      return podSeen({ ...pod, metadata, status: { conditions } });
+      return podSeen({ ...pod, metadata: times, status: { conditions } });
     };
     expect(told('True')).toMatchObject({ createdAt, readyAt, endsAt });
     expect(told('False').readyAt).toBeUndefined();
@@ -92,23 +90,25 @@ it('keeps only the metric series that controls use', () => {
 });
 
 it("reads a volume's region, host or zone from its node affinity", () => {
-  const affinity = (key: string) => ({
-    spec: {
-      nodeAffinity: {
-        required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: ['v'] }] }] },
+  const affinity = (key: string) =>
+    partial<PersistentVolume>({
+      metadata,
+      spec: {
+        nodeAffinity: {
+          required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: ['v'] }] }] },
+        },
       },
-    },
-  });
-  expect(volumeSeen('c', object('PersistentVolume', affinity('topology.kubernetes.io/region')))).toMatchObject({
+    });
+  expect(volumeSeen('c', affinity('topology.kubernetes.io/region'))).toMatchObject({
     regions: ['v'],
     kubeNodes: [],
   });
-  expect(volumeSeen('c', object('PersistentVolume', affinity('kubernetes.io/hostname')))).toMatchObject({
+  expect(volumeSeen('c', affinity('kubernetes.io/hostname'))).toMatchObject({
     regions: [],
     kubeNodes: ['v'],
   });
   // Cloud drivers use their own zone label.
-  expect(volumeSeen('c', object('PersistentVolume', affinity('topology.gke.io/zone')))).toMatchObject({
+  expect(volumeSeen('c', affinity('topology.gke.io/zone'))).toMatchObject({
     regions: [],
     kubeNodes: [],
     zones: ['v'],
@@ -200,12 +200,12 @@ describe('connection probes', () => {
       consortium: 'demo',
       targets: [{ address: '10.0.0.1', port: 8443 }],
     });
-    const { spec, metadata } = job.spec.template;
-    expect(metadata.labels).toMatchObject({ [OUTSIDER_OF]: 'demo' });
-    expect(metadata.labels).not.toHaveProperty('quorum-operator.io/consortium');
+    const { spec, metadata: template } = job.spec.template;
+    expect(template!.labels).toMatchObject({ [OUTSIDER_OF]: 'demo' });
+    expect(template!.labels).not.toHaveProperty('quorum-operator.io/consortium');
     expect(job.spec).toMatchObject({ backoffLimit: 0, activeDeadlineSeconds: 240, ttlSecondsAfterFinished: 120 });
     expect(spec).toMatchObject({ automountServiceAccountToken: false, restartPolicy: 'Never' });
-    expect(spec.containers[0].securityContext).toMatchObject({
+    expect(spec.containers[0]!.securityContext).toMatchObject({
       runAsNonRoot: true,
       readOnlyRootFilesystem: true,
       allowPrivilegeEscalation: false,

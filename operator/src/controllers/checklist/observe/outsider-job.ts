@@ -1,5 +1,5 @@
 import { GROUP, labels, MANAGED_BY, uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { containerSecurityContext, podDefaults } from '../../../domain/workload/security.ts';
 
 export const OUTSIDER = 'quorum-outsider';
@@ -18,7 +18,7 @@ export interface OutsiderPlan {
  * Builds the ingress probe Job. Its pod runs in the operator's namespace and no policy lists it, so any pod can reach
  * what it reaches. It is as restricted as ledger pods, has no service account token, and exits within four minutes.
  */
-export function outsiderJob({ name, namespace, image, consortium, targets }: OutsiderPlan): KubeObject {
+export function outsiderJob({ name, namespace, image, consortium, targets }: OutsiderPlan): Job {
   const own = { [labels.managedBy]: MANAGED_BY, [labels.name]: OUTSIDER, [OUTSIDER_OF]: consortium };
   return {
     apiVersion: 'batch/v1',

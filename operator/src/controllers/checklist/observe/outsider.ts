@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { OutsiderFindings } from '@quorum-operator/common/contracts/evidence.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
@@ -317,15 +317,15 @@ function portsOf(subject: NodeSeen | TesseraSeen): { what: string; port: number 
   ];
 }
 
-function terminationMessage(pod: KubeObject | undefined): string | undefined {
-  const [status] = (pod?.status?.containerStatuses ?? []) as { state?: { terminated?: { message?: string } } }[];
+function terminationMessage(pod: Pod | undefined): string | undefined {
+  const [status] = pod?.status?.containerStatuses ?? [];
   const terminated = status?.state?.terminated;
   return terminated === undefined ? undefined : (terminated.message ?? '');
 }
 
-function podState(pod: KubeObject | undefined): string {
+function podState(pod: Pod | undefined): string {
   if (pod === undefined) return 'it has no pod';
-  const [status] = (pod.status?.containerStatuses ?? []) as { state?: { waiting?: { reason?: string } } }[];
+  const [status] = pod.status?.containerStatuses ?? [];
   return `${pod.status?.phase ?? 'unknown'} ${status?.state?.waiting?.reason ?? ''}`.trim();
 }
 

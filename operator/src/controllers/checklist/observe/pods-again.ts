@@ -1,5 +1,4 @@
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { PodSeen, Seen } from '../observations.ts';
@@ -13,7 +12,7 @@ export function podsAgain({ informers, now }: Pick<ControllerDeps, 'informers' |
   const again = <T extends { readonly pod?: Reading<PodSeen> }>(namespace: string, of: T): T => {
     if (of.pod === undefined || 'error' in of.pod) return of;
     const { at, value } = of.pod;
-    const found = informers.of<KubeObject>(PODS).get({ namespace, name: value.name });
+    const found = informers.of(PODS).get({ namespace, name: value.name });
     const pod = found && podSeen(found);
     if (pod?.uid === value.uid) return { ...of, pod: { at: now(), value: pod } };
     // The pod is gone, and a successor may have its name. Keep the old observation and its time, marked as terminating.

@@ -1,53 +1,23 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Container, ContainerStatus, Pod, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { podIsReady, readySince } from '../../../domain/workload/pod.ts';
 import type { ContainerSeen, PodSeen } from '../observations.ts';
 
-interface Status {
-  readonly name: string;
-  readonly imageID?: string;
-  readonly state?: { readonly running?: { readonly startedAt?: string } };
-}
-
-interface Volume {
-  readonly name: string;
-  readonly emptyDir?: { readonly medium?: string };
-  readonly secret?: { readonly secretName?: string; readonly items?: readonly { readonly key: string }[] };
-  readonly configMap?: unknown;
-  readonly persistentVolumeClaim?: { readonly claimName: string };
-  readonly projected?: {
-    readonly sources?: readonly {
-      readonly serviceAccountToken?: unknown;
-      readonly secret?: { readonly name?: string };
-    }[];
-  };
-}
-
-interface Container {
-  readonly name: string;
-  readonly image: string;
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
-  readonly env?: readonly { readonly valueFrom?: { readonly secretKeyRef?: { readonly name?: string } } }[];
-  readonly restartPolicy?: string;
-}
-
 /** Whether a pod has terminated for good, as after an eviction. Such a pod is still listed. */
-export function hasEnded({ status }: KubeObject): boolean {
+export function hasEnded({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
 /** Reduces a live pod to the fields that controls use. */
-export function podSeen(pod: KubeObject): PodSeen {
-  const { spec = {}, status = {}, metadata } = pod;
+export function podSeen(pod: Pod): PodSeen {
+  const { spec, status = {}, metadata } = pod;
   const ready = podIsReady(pod);
   const readyAt = ready ? readySince(pod)?.toISOString() : undefined;
   // Only native sidecars count. Other init containers have already exited.
-  const sidecars = ((spec.initContainers ?? []) as Container[]).filter(
-    ({ restartPolicy }) => restartPolicy === 'Always',
-  );
-  const main = (spec.containers ?? []) as Container[];
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const main = spec.containers ?? [];
   const containers = [...main, ...sidecars];
-  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])] as Status[];
-  const volumes = (spec.volumes ?? []) as Volume[];
+  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+  const volumes = spec.volumes ?? [];
   return {
     name: metadata.name,
     uid: metadata.uid ?? '',
@@ -55,12 +25,12 @@ export function podSeen(pod: KubeObject): PodSeen {
     ...(metadata.creationTimestamp ? { createdAt: metadata.creationTimestamp } : {}),
     ...(readyAt ? { readyAt } : {}),
     ...(metadata.deletionTimestamp ? { endsAt: metadata.deletionTimestamp } : {}),
-    ...(spec.nodeName ? { kubeNode: spec.nodeName as string } : {}),
-    ...(status.podIP ? { address: status.podIP as string } : {}),
-    ...(status.qosClass ? { qosClass: status.qosClass as string } : {}),
+    ...(spec.nodeName ? { kubeNode: spec.nodeName } : {}),
+    ...(status.podIP ? { address: status.podIP } : {}),
+    ...(status.qosClass ? { qosClass: status.qosClass } : {}),
     containers: containers.map((one) => containerSeen(one, statuses)),
-    ephemeral: ((spec.ephemeralContainers ?? []) as Container[]).map(({ name }) => name),
-    secrets: secretsOf(volumes, [...containers, ...((spec.initContainers ?? []) as Container[])]),
+    ephemeral: (spec.ephemeralContainers ?? []).map(({ name }) => name),
+    secrets: secretsOf(volumes, [...containers, ...(spec.initContainers ?? [])]),
     plainKeys: volumes.flatMap(({ secret }) =>
       secret?.secretName && secret.items?.some(({ key }) => key === 'privateKey') ? [secret.secretName] : [],
     ),
@@ -76,7 +46,7 @@ export function podSeen(pod: KubeObject): PodSeen {
   };
 }
 
-function containerSeen({ name, image }: Container, statuses: readonly Status[]): ContainerSeen {
+function containerSeen({ name, image = '' }: Container, statuses: readonly ContainerStatus[]): ContainerSeen {
   const status = statuses.find((one) => one.name === name);
   const digest = /sha256:[0-9a-f]{64}/.exec(status?.imageID ?? '')?.[0];
   const startedAt = status?.state?.running?.startedAt;

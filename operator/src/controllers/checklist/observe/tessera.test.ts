@@ -1,5 +1,7 @@
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { NOW } from '../../../../test/checklist/testing.ts';
 import { inSegment, observe, PUBLIC_KEY, segmented, tesseraNode } from '../../../../test/tessera-node/testing.ts';
@@ -18,7 +20,7 @@ it("observes a Tessera pod's plaintext keys from its volumes", () => {
   const podOf = (keys: ReturnType<typeof observe>['keys'], key: object) => {
     const observation = observe({ keys, tessera: tesseraNode({ keys: [key] }) });
     const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
-    return podSeen({ ...tesseraStatefulSet(frameOf(observation), plan).spec.template, kind: 'Pod', apiVersion: 'v1' });
+    return podSeen(partial<Pod>(tesseraStatefulSet(frameOf(observation), plan).spec.template));
   };
   const [plain] = observe().keys;
   const sealed = { ...plain!, source: 'hsmSealed', secretName: 'sealed' } as const;
@@ -28,11 +30,15 @@ it("observes a Tessera pod's plaintext keys from its volumes", () => {
 });
 
 describe('the payload database', () => {
-  const pod = (name: string, phase: string): KubeObject => ({
+  const pod = (name: string, phase: string): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'ns', uid: name },
-    spec: { nodeName: `machine-of-${name}`, volumes: [{ name: 'd', persistentVolumeClaim: { claimName: name } }] },
+    spec: {
+      containers: [],
+      nodeName: `machine-of-${name}`,
+      volumes: [{ name: 'd', persistentVolumeClaim: { claimName: name } }],
+    },
     status: { phase },
   });
   const volume = { metadata: { name: 'v', labels: { 'topology.kubernetes.io/region': 'us' } } };

@@ -1,11 +1,12 @@
+import type { PersistentVolume } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { PodSeen, VolumeSeen } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-const PERSISTENTVOLUMES: ResourceType = {
+const PERSISTENTVOLUMES: ResourceType<PersistentVolume> = {
   group: '',
   version: 'v1',
   plural: 'persistentvolumes',
@@ -31,9 +32,8 @@ export function observeVolumes(
   return readings.atMost(`volumes ${namespace}/${pod.name}`, EVERY, () =>
     Promise.all(
       pod.claims.map(async (claim) => {
-        const known = informers.of<KubeObject>(PERSISTENTVOLUMECLAIMS).get({ namespace, name: claim });
-        const name = (known ?? (await client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: claim })))?.spec
-          ?.volumeName as string | undefined;
+        const known = informers.of(PERSISTENTVOLUMECLAIMS).get({ namespace, name: claim });
+        const name = (known ?? (await client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: claim })))?.spec.volumeName;
         const volume = name === undefined ? undefined : await client.get(PERSISTENTVOLUMES, { name });
         return volumeSeen(claim, volume);
       }),
@@ -41,18 +41,10 @@ export function observeVolumes(
   );
 }
 
-interface Term {
-  readonly matchExpressions?: readonly {
-    readonly key: string;
-    readonly operator: string;
-    readonly values?: readonly string[];
-  }[];
-}
-
 /** Reads the regions, zones and hosts that a volume is bound to from its labels and node affinity. */
-export function volumeSeen(claim: string, volume: KubeObject | undefined): VolumeSeen {
+export function volumeSeen(claim: string, volume: PersistentVolume | undefined): VolumeSeen {
   if (volume === undefined) return { claim, regions: [], kubeNodes: [] };
-  const terms = (volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []) as Term[];
+  const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const values = (key: string | RegExp) => [
     ...new Set(
       terms.flatMap(({ matchExpressions = [] }) =>

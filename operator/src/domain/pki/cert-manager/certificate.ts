@@ -1,5 +1,5 @@
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { type CertificateFacts, inspect, saysExactly } from '../inspect.ts';
 import { lifeOf } from '../life.ts';
 import {
@@ -12,7 +12,7 @@ import {
   renewalRequest,
 } from '../request.ts';
 import { secretText, tlsPair } from '../secrets.ts';
-import { CERTIFICATES, type IssuerRef } from './issuer.ts';
+import { CERTIFICATES, type Certificate, type IssuerRef } from './issuer.ts';
 import { certificateManifest } from './manifest.ts';
 
 /** The minimum duration that cert-manager accepts. */
@@ -29,7 +29,7 @@ export async function ensureManagedCertificate(
   deps: CertificateDeps,
   request: CertificateRequest,
   source: { readonly issuer: IssuerRef; readonly bundle: string },
-  readSecret: () => Promise<KubeObject | undefined>,
+  readSecret: () => Promise<Secret | undefined>,
 ): Promise<EnsuredCertificate> {
   const { namespace, secretName: name, labels, owner } = request;
   const desired = certificateManifest({
@@ -75,15 +75,13 @@ function readable(pem: string): CertificateFacts | undefined {
 /** Requests a renewal by setting condition Issuing, as `cmctl renew` does. Returns true if this call requested one. */
 async function askForRenewal(
   deps: CertificateDeps,
-  certificate: KubeObject,
+  certificate: Certificate,
   request: string | undefined,
 ): Promise<boolean> {
   const { name, namespace, annotations, resourceVersion } = certificate.metadata;
   if (request === undefined || annotations?.[RENEWED_ANNOTATION] === request) return false;
   const key = { name, namespace: namespace! };
-  const others = ((certificate.status?.conditions ?? []) as { type: string }[]).filter(
-    ({ type }) => type !== 'Issuing',
-  );
+  const others = (certificate.status?.conditions ?? []).filter(({ type }) => type !== 'Issuing');
   const issuing = {
     type: 'Issuing',
     status: 'True',
@@ -103,9 +101,8 @@ async function askForRenewal(
 }
 
 /** Formats cert-manager's message for a Certificate that is not ready. */
-function said(certificate: KubeObject): string {
-  const conditions = (certificate.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
-  const ready = conditions.find(({ type }) => type === 'Ready');
+function said(certificate: Certificate): string {
+  const ready = certificate.status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.message && ready.status !== 'True'
     ? `: ${ready.message}`
     : '. Check that the cert-manager controller is running';

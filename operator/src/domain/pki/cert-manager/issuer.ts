@@ -1,7 +1,28 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 
-export const CERTIFICATES: ResourceType = Object.freeze({
+/** The fields of a cert-manager.io/v1 Certificate that the operator uses. */
+export interface Certificate extends KubeObject {
+  kind: 'Certificate';
+  spec: {
+    secretName: string;
+    secretTemplate: { labels: Record<string, string> };
+    commonName: string;
+    dnsNames?: readonly string[];
+    ipAddresses?: readonly string[];
+    uris?: readonly string[];
+    usages: readonly string[];
+    duration: string;
+    renewBefore: string;
+    privateKey: { algorithm: 'RSA' | 'ECDSA'; size: number; encoding: 'PKCS8'; rotationPolicy: 'Always' };
+    revisionHistoryLimit: number;
+    issuerRef: IssuerRef;
+  };
+  status?: { conditions?: readonly { type: string; status: string; message?: string }[]; renewalTime?: string };
+}
+
+export const CERTIFICATES: ResourceType<Certificate> = Object.freeze({
   group: 'cert-manager.io',
   version: 'v1',
   plural: 'certificates',
@@ -23,7 +44,7 @@ export interface IssuerRef {
 export const ISSUER_ANNOTATION = `${GROUP}/issuer`;
 
 /** Reads the issuer from ConfigMap `organization-ca`. */
-export function issuerOf(configMap: KubeObject): IssuerRef | undefined {
+export function issuerOf(configMap: ConfigMap): IssuerRef | undefined {
   const text = configMap.metadata.annotations?.[ISSUER_ANNOTATION];
   if (text === undefined) return undefined;
   const { name, kind, group } = JSON.parse(text) as IssuerRef;

@@ -1,7 +1,6 @@
 import { type CertificateSubject, RSA_BITS } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { manifest } from '../../workload/manifest.ts';
-import type { IssuerRef } from './issuer.ts';
+import { controllerReference, type KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Certificate, IssuerRef } from './issuer.ts';
 
 export interface ManagedCertificate extends CertificateSubject {
   readonly namespace: string;
@@ -17,33 +16,36 @@ export interface ManagedCertificate extends CertificateSubject {
 const RENEW_BEFORE = 0.4;
 
 /** Builds a cert-manager.io/v1 Certificate. Its Secret gets the operator's labels, so that the cache contains it. */
-export function certificateManifest(certificate: ManagedCertificate): KubeObject {
+export function certificateManifest(certificate: ManagedCertificate): Certificate {
   const { namespace, name, labels, owner, issuer, hours } = certificate;
-  return manifest(
-    { apiVersion: 'cert-manager.io/v1', kind: 'Certificate', name, namespace, labels, owner },
-    {
-      spec: {
-        secretName: name,
-        secretTemplate: { labels },
-        commonName: certificate.commonName,
-        ...list('dnsNames', certificate.dnsNames),
-        ...list('ipAddresses', certificate.ipAddresses),
-        ...list('uris', certificate.uris),
-        usages: ['digital signature', ...certificate.usages.map((usage) => `${usage} auth`)],
-        duration: `${hours}h0m0s`,
-        renewBefore: `${Math.round(hours * RENEW_BEFORE)}h0m0s`,
-        privateKey: { ...keyOf(certificate), encoding: 'PKCS8', rotationPolicy: 'Always' },
-        revisionHistoryLimit: 1,
-        issuerRef: { name: issuer.name, kind: issuer.kind, group: issuer.group },
-      },
+  return {
+    apiVersion: 'cert-manager.io/v1',
+    kind: 'Certificate',
+    metadata: { name, namespace, labels, ...(owner ? { ownerReferences: [controllerReference(owner)] } : {}) },
+    spec: {
+      secretName: name,
+      secretTemplate: { labels },
+      commonName: certificate.commonName,
+      ...list('dnsNames', certificate.dnsNames),
+      ...list('ipAddresses', certificate.ipAddresses),
+      ...list('uris', certificate.uris),
+      usages: ['digital signature', ...certificate.usages.map((usage) => `${usage} auth`)],
+      duration: `${hours}h0m0s`,
+      renewBefore: `${Math.round(hours * RENEW_BEFORE)}h0m0s`,
+      privateKey: { ...keyOf(certificate), encoding: 'PKCS8', rotationPolicy: 'Always' },
+      revisionHistoryLimit: 1,
+      issuerRef: { name: issuer.name, kind: issuer.kind, group: issuer.group },
     },
-  );
+  };
 }
 
-function keyOf({ keyKind }: CertificateSubject): { readonly algorithm: string; readonly size: number } {
+function keyOf({ keyKind }: CertificateSubject): { readonly algorithm: 'RSA' | 'ECDSA'; readonly size: number } {
   return keyKind === 'rsa' ? { algorithm: 'RSA', size: RSA_BITS } : { algorithm: 'ECDSA', size: 256 };
 }
 
-function list(key: string, values: readonly string[] | undefined): Record<string, readonly string[]> {
+function list(
+  key: 'dnsNames' | 'ipAddresses' | 'uris',
+  values: readonly string[] | undefined,
+): Pick<Certificate['spec'], typeof key> {
   return values && values.length > 0 ? { [key]: values } : {};
 }
