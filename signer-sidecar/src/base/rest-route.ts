@@ -43,6 +43,8 @@ export interface RestRoute<Body = unknown> {
   note?: string;
   /** The alternatives that must accompany the access token. Defaults to `['none']`. */
   credentials?: readonly ('session' | 'password' | 'none')[];
+  /** Descriptions of the body's fields whose schema has none. */
+  fields?: Partial<Record<keyof Body, string>>;
   /** The `{name}` parts of the path. */
   params?: z.ZodObject;
   query?: z.ZodObject;

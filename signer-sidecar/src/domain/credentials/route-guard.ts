@@ -5,27 +5,14 @@ import { Scopes } from '../../base/scopes.ts';
 import type { DisabledUsers } from './disabled-users.ts';
 import type { Organization } from './organization.ts';
 import { notAdministrator, userDisabled } from './refusals.ts';
-import { ADMIN_SCOPE } from './routes.ts';
+import { ADMIN_SCOPE } from './route-shared.ts';
 import { activeAdministrators, findUser } from './rows.ts';
-
-/** Routes that verify a password, session, invitation code or PIN, and have their own answer for a disabled user. */
-const SELF_CHECKING: ReadonlySet<string> = new Set([
-  'DELETE /v1/sessions/current',
-  'POST /v1/bootstrap',
-  'POST /v1/enrolments',
-  'POST /v1/password',
-  'POST /v1/pin',
-  'POST /v1/sessions',
-  'POST /v1/transfers',
-  'POST /v1/users',
-]);
 
 type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;
 
 /** Wraps a route so that it refuses disabled users and honours `signer:admin` only for an active administrator. */
 export function guardRoute(route: RestRoute, organization: Directory, disabled: DisabledUsers): RestRoute {
-  const name = `${route.method} ${route.path}`;
-  if (SELF_CHECKING.has(name)) return route;
+  if (route.verifiesUser) return route;
   const handle = async (request: RestRequest) => {
     const { caller, query } = request;
     disabled.refuse(caller.identity);
@@ -37,8 +24,10 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
       return 'unknown';
     });
     if (standing === 'disabled') throw userDisabled();
-    // Before init, the scope alone allows listing users, to show that there is no administrator.
-    if (standing === 'administrator' || (standing === 'no administrator' && name === 'GET /v1/users')) {
+    if (
+      standing === 'administrator' ||
+      (standing === 'no administrator' && route.administrator === 'requiredIfAnyExists')
+    ) {
       return route.handle(request);
     }
     if (isAdministrative) throw notAdministrator();

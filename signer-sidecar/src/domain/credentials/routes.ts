@@ -1,75 +1,69 @@
-/** REST routes for users, sessions and the PIN. */
+/** REST routes for users and the PIN. The session routes are in session-routes.ts. */
 import { z } from 'zod';
-import { invalidParams } from '../../base/errors.ts';
-import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
-import type { Asker, Organization } from './organization.ts';
+import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import type { Organization } from './organization.ts';
 import { changePin } from './pin.ts';
-import { sessionRequired } from './refusals.ts';
+import {
+  ADMIN_SCOPE,
+  DAY_SECONDS,
+  flagSchema,
+  hasFlag,
+  issuer,
+  password,
+  pathId,
+  requesterOf,
+  subject,
+  time,
+  USER_SCOPE,
+} from './route-shared.ts';
 import type { UserRecord } from './rows.ts';
-import type { SessionSeen } from './session-rows.ts';
+import { sessionRoutes } from './session-routes.ts';
 import type { Sessions } from './sessions.ts';
 import type { Users } from './users.ts';
 
-/** Scope that every user who may sign has. */
-const USER_SCOPE = 'rpc://eth_accounts';
-/** Scope for administration. Routes that need the organization key also require an administrator's session. */
-export const ADMIN_SCOPE = 'signer:admin';
-
-const MAX_PASSWORD_BYTES = 1024;
 const MIN_NEW_PASSWORD = 12;
-const DAY_SECONDS = 86_400;
+const NEEDS_ADMINISTRATOR = "Also requires an administrator's session or password.";
 
-const password = z
-  .string()
-  .min(1)
-  .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must be at most ${MAX_PASSWORD_BYTES} bytes`);
 const newPassword = password.min(MIN_NEW_PASSWORD, `must be at least ${MIN_NEW_PASSWORD} characters`);
 const pin = z.string().min(1).max(255);
 const name = z.string().min(1).max(500);
+const role = z.enum(['user', 'administrator']);
+const invitationLifetime = z
+  .int()
+  .min(60)
+  .max(30 * DAY_SECONDS);
+const userParams = z.object({ id: z.uuid().meta({ description: 'A user id from GET /v1/users.' }) });
+const forceQuery = z.object({ force: flagSchema('Proceed even if the user is the last administrator.') });
 
-const sessionBody = z.strictObject({
-  password,
-  seconds: z
+const userSchema = z
+  .strictObject({
+    id: z.uuid(),
+    issuer,
+    subject,
+    role,
+    state: z.enum(['invited', 'active', 'disabled']),
+    enrolled: z.boolean().meta({ description: 'Whether the user has set a password.' }),
+    createdAt: time,
+    changedAt: time,
+  })
+  .meta({ id: 'User' });
+
+const userListSchema = z.strictObject({
+  users: z.array(userSchema),
+  credentialVersion: z
     .int()
-    .min(10)
-    .max(30 * DAY_SECONDS)
-    .optional(),
+    .meta({ description: '0 before the first bootstrap. Each bootstrap and PIN change raises it.' }),
 });
-const enrolmentBody = z.strictObject({
-  code: z.string().regex(/^[A-Za-z0-9_-]{43}$/, 'must be an invitation code'),
-  password: newPassword,
-});
-const bootstrapBody = z.strictObject({ pin, password: newPassword });
-const passwordBody = z.strictObject({ password, newPassword });
-const inviteBody = z.strictObject({
-  issuer: name,
-  subject: name,
-  role: z.enum(['user', 'administrator']).default('user'),
-  /** Lifetime of the invitation. */
-  seconds: z
-    .int()
-    .min(60)
-    .max(30 * DAY_SECONDS)
-    .default(3 * DAY_SECONDS),
-});
-const pinBody = z
-  .strictObject({ pin: pin.optional(), changedAtToken: z.boolean().default(false) })
-  .refine(
-    (body) => !body.changedAtToken || body.pin !== undefined,
-    "pin must be set to the token's current PIN when changedAtToken is true",
-  );
 
-export interface CredentialServices {
-  organization: Organization;
-  users: Users;
-  sessions: Sessions;
-}
+const invitationSchema = z
+  .strictObject({
+    user: userSchema,
+    code: z.string().meta({ description: 'The single-use code that the user sends to POST /v1/enrolments.' }),
+    expiresAt: time,
+  })
+  .meta({ id: 'Invitation' });
 
-function asker(method: string, { caller, remoteAddress }: RestRequest<unknown>): Asker {
-  return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
-}
-
-const userJson = ({ user, state, enrolled, createdAt, changedAt }: UserRecord) => ({
+const userJson = ({ user, state, enrolled, createdAt, changedAt }: UserRecord): z.output<typeof userSchema> => ({
   id: user.id,
   issuer: user.issuer,
   subject: user.subject,
@@ -80,147 +74,107 @@ const userJson = ({ user, state, enrolled, createdAt, changedAt }: UserRecord) =
   changedAt: changedAt.toISOString(),
 });
 
-const sessionJson = ({ id, issuer, subject, node, createdAt, expiresAt }: SessionSeen) => ({
-  id,
-  issuer,
-  subject,
-  node,
-  createdAt: createdAt.toISOString(),
-  expiresAt: new Date(expiresAt).toISOString(),
-});
-
-const isAdministrator = ({ caller }: RestRequest<unknown>) => caller.identity.scopes.has(ADMIN_SCOPE);
-const flag = (request: RestRequest<unknown>, field: string) => request.query.get(field) === 'true';
-const done = { status: 204 };
-
-function uuid(text: string | undefined): string {
-  if (text !== undefined && z.uuid().safeParse(text).success) return text;
-  throw invalidParams('id: must be a UUID', {
-    field: 'id',
-    action: 'Use an id from GET /v1/users or GET /v1/sessions.',
-  });
+export interface CredentialServices {
+  organization: Organization;
+  users: Users;
+  sessions: Sessions;
 }
 
 /** Returns all routes that need the account token's credential. */
-export function credentialRoutes(services: CredentialServices): RestRoute[] {
-  return [...sessionRoutes(services), ...enrolmentRoutes(services), ...userRoutes(services)];
-}
-
-function sessionRoutes({ sessions }: CredentialServices): RestRoute[] {
+export function credentialRoutes({ organization, users, sessions }: CredentialServices): RestRoute[] {
   return [
-    route<z.infer<typeof sessionBody>>({
-      method: 'POST',
-      path: '/v1/sessions',
-      scope: USER_SCOPE,
-      body: sessionBody,
-      summary: "Opens a session with the caller's password. Send the returned secret in the Quorum-Session header.",
-      async handle(request): Promise<RestAnswer> {
-        const { password: given, seconds } = request.body;
-        const { id, secret, expiresAt } = await sessions.open(asker('POST /v1/sessions', request), given, seconds);
-        return { status: 201, body: { id, secret, expiresAt: new Date(expiresAt).toISOString() } };
-      },
-    }),
-    route({
-      method: 'GET',
-      path: '/v1/sessions',
-      scope: USER_SCOPE,
-      summary: "Lists the caller's open sessions. With ?all=true, an administrator gets those of all users.",
-      async handle(request) {
-        const all = flag(request, 'all') && isAdministrator(request);
-        const open = await sessions.list(asker('GET /v1/sessions', request), all);
-        return { status: 200, body: { sessions: open.map(sessionJson) } };
-      },
-    }),
-    route({
-      method: 'DELETE',
-      path: '/v1/sessions/current',
-      scope: USER_SCOPE,
-      summary: 'Closes the session in the Quorum-Session header. All gateways apply this within seconds.',
-      async handle(request) {
-        const { access } = request.caller;
-        if (access?.kind !== 'session') throw sessionRequired();
-        await sessions.close(asker('DELETE /v1/sessions/current', request), access.secret);
-        return done;
-      },
-    }),
-    route({
-      method: 'DELETE',
-      path: '/v1/sessions/{id}',
-      scope: USER_SCOPE,
-      summary: "Revokes one of the caller's sessions. An administrator can revoke any user's session.",
-      async handle(request) {
-        const id = uuid(request.params.id);
-        await sessions.revoke(asker('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));
-        return done;
-      },
-    }),
+    ...sessionRoutes(sessions),
+    ...enrolmentRoutes(users),
+    ...userRoutes(users),
+    ...userStateRoutes(users),
+    pinRoute(organization),
   ];
 }
 
-function enrolmentRoutes({ users }: CredentialServices): RestRoute[] {
+function enrolmentRoutes(users: Users): RestRoute[] {
   return [
-    route<z.infer<typeof bootstrapBody>>({
+    route({
       method: 'POST',
       path: '/v1/bootstrap',
       scope: ADMIN_SCOPE,
-      body: bootstrapBody,
+      administrator: 'notRequired',
+      verifiesUser: true,
       summary: "Enrolls the caller as the first administrator. Requires the account token's PIN and a new password.",
+      body: z.strictObject({ pin, password: newPassword }),
+      fields: { pin: "The account token's PIN.", password: 'The password to set for the caller.' },
+      answers: { 201: { description: 'The first administrator was created.', body: userSchema } },
       async handle(request) {
         const { pin: given, password: chosen } = request.body;
-        const user = await users.bootstrap(asker('POST /v1/bootstrap', request), given, chosen);
+        const user = await users.bootstrap(requesterOf('POST /v1/bootstrap', request), given, chosen);
         return { status: 201, body: userJson(user) };
       },
     }),
-    route<z.infer<typeof enrolmentBody>>({
+    route({
       method: 'POST',
       path: '/v1/enrolments',
       scope: USER_SCOPE,
-      body: enrolmentBody,
+      verifiesUser: true,
       summary: "Redeems the caller's invitation and sets their password.",
+      body: z.strictObject({
+        code: z.string().regex(/^[A-Za-z0-9_-]{43}$/, 'must be an invitation code'),
+        password: newPassword,
+      }),
+      fields: { code: 'The invitation code.', password: 'The password to set for the caller.' },
+      answers: { 201: { description: 'The user is enrolled.', body: userSchema } },
       async handle(request) {
         const { code, password: chosen } = request.body;
-        const user = await users.enrol(asker('POST /v1/enrolments', request), code, chosen);
+        const user = await users.enrol(requesterOf('POST /v1/enrolments', request), code, chosen);
         return { status: 201, body: userJson(user) };
       },
     }),
-    route<z.infer<typeof passwordBody>>({
+    route({
       method: 'POST',
       path: '/v1/password',
       scope: USER_SCOPE,
-      body: passwordBody,
+      verifiesUser: true,
       summary: "Changes the caller's password and revokes their open sessions.",
+      body: z.strictObject({ password, newPassword }),
+      fields: { password: 'The current password.', newPassword: 'The new password.' },
+      answers: { 204: { description: 'The password was changed.' } },
       async handle(request) {
         const { password: given, newPassword: chosen } = request.body;
-        await users.changePassword(asker('POST /v1/password', request), given, chosen);
-        return done;
+        await users.changePassword(requesterOf('POST /v1/password', request), given, chosen);
+        return { status: 204 };
       },
     }),
   ];
 }
 
-function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
-  const stateRoute = (action: 'disable' | 'enable') =>
-    route({
-      method: 'POST',
-      path: `/v1/users/{id}/${action}`,
-      scope: ADMIN_SCOPE,
-      summary: action === 'disable' ? 'Disables a user and revokes their sessions.' : 'Enables a disabled user.',
-      async handle(request) {
-        const id = uuid(request.params.id);
-        const asked = asker(`POST /v1/users/{id}/${action}`, request);
-        return { status: 200, body: userJson(await users.setState(asked, id, action, flag(request, 'force'))) };
-      },
-    });
+function userRoutes(users: Users): RestRoute[] {
   return [
-    route<z.infer<typeof inviteBody>>({
+    route({
       method: 'POST',
       path: '/v1/users',
       scope: ADMIN_SCOPE,
-      body: inviteBody,
+      verifiesUser: true,
       summary: 'Invites a user, or lets an existing user replace a lost password. Returns a single-use code.',
+      note: NEEDS_ADMINISTRATOR,
+      credentials: ['session', 'password'],
+      body: z.strictObject({
+        issuer: name,
+        subject: name,
+        role: role.default('user'),
+        seconds: invitationLifetime.default(3 * DAY_SECONDS),
+      }),
+      fields: {
+        issuer: issuer.description!,
+        subject: subject.description!,
+        role: 'An administrator can also invite users and change the PIN.',
+        seconds: 'The lifetime of the invitation, in seconds.',
+      },
+      answers: { 201: { description: 'The invitation was created.', body: invitationSchema } },
       async handle(request) {
         const { caller, body } = request;
-        const { code, user, expiresAt } = await users.invite(asker('POST /v1/users', request), caller.access, body);
+        const { code, user, expiresAt } = await users.invite(
+          requesterOf('POST /v1/users', request),
+          caller.access,
+          body,
+        );
         return { status: 201, body: { user: userJson(user), code, expiresAt: new Date(expiresAt).toISOString() } };
       },
     }),
@@ -228,36 +182,89 @@ function userRoutes({ organization, users }: CredentialServices): RestRoute[] {
       method: 'GET',
       path: '/v1/users',
       scope: ADMIN_SCOPE,
+      // Before the bootstrap, the scope alone allows listing users, to show that there is no administrator.
+      administrator: 'requiredIfAnyExists',
       summary: "Lists the organization's users.",
+      answers: { 200: { description: 'All users.', body: userListSchema } },
       async handle() {
         const credentialVersion = await users.credentialVersion();
         return { status: 200, body: { users: (await users.list()).map(userJson), credentialVersion } };
       },
     }),
-    stateRoute('disable'),
-    stateRoute('enable'),
+  ];
+}
+
+function userStateRoutes(users: Users): RestRoute[] {
+  const setState = (action: 'disable' | 'enable') => async (request: RestRequest) => {
+    const requester = requesterOf(`POST /v1/users/{id}/${action}`, request);
+    const user = await users.setState(requester, pathId(request), action, hasFlag(request, 'force'));
+    return { status: 200, body: userJson(user) };
+  };
+  return [
+    route({
+      method: 'POST',
+      path: '/v1/users/{id}/disable',
+      scope: ADMIN_SCOPE,
+      summary: 'Disables a user and revokes their sessions.',
+      params: userParams,
+      query: forceQuery,
+      answers: { 200: { description: 'The user was disabled.', body: userSchema } },
+      handle: setState('disable'),
+    }),
+    route({
+      method: 'POST',
+      path: '/v1/users/{id}/enable',
+      scope: ADMIN_SCOPE,
+      summary: 'Enables a disabled user.',
+      params: userParams,
+      answers: { 200: { description: 'The user was enabled.', body: userSchema } },
+      handle: setState('enable'),
+    }),
     route({
       method: 'DELETE',
       path: '/v1/users/{id}',
       scope: ADMIN_SCOPE,
       summary: 'Deletes a user and the credential that their password unlocks.',
+      params: userParams,
+      query: forceQuery,
+      answers: { 204: { description: 'The user was deleted.' } },
       async handle(request) {
-        const id = uuid(request.params.id);
-        await users.remove(asker('DELETE /v1/users/{id}', request), id, flag(request, 'force'));
-        return done;
-      },
-    }),
-    route<z.infer<typeof pinBody>>({
-      method: 'POST',
-      path: '/v1/pin',
-      scope: ADMIN_SCOPE,
-      body: pinBody,
-      summary: "Changes the account token's PIN. Passwords and sessions remain valid.",
-      async handle(request) {
-        const { caller, body } = request;
-        const changed = await changePin(organization, asker('POST /v1/pin', request), caller.access, body);
-        return { status: 200, body: changed };
+        await users.remove(requesterOf('DELETE /v1/users/{id}', request), pathId(request), hasFlag(request, 'force'));
+        return { status: 204 };
       },
     }),
   ];
+}
+
+function pinRoute(organization: Organization): RestRoute {
+  return route({
+    method: 'POST',
+    path: '/v1/pin',
+    scope: ADMIN_SCOPE,
+    verifiesUser: true,
+    summary: "Changes the account token's PIN. Passwords and sessions remain valid.",
+    note: NEEDS_ADMINISTRATOR,
+    credentials: ['session', 'password'],
+    body: z
+      .strictObject({ pin: pin.optional(), changedAtToken: z.boolean().default(false) })
+      .refine(
+        (body) => !body.changedAtToken || body.pin !== undefined,
+        "pin must be set to the token's current PIN when changedAtToken is true",
+      ),
+    fields: {
+      pin: 'The new PIN. Defaults to a random PIN that is never revealed.',
+      changedAtToken: 'Set to true if the PIN was already changed on the HSM. `pin` is then required.',
+    },
+    answers: {
+      200: {
+        description: 'The PIN was changed.',
+        body: z.strictObject({ version: z.int().meta({ description: 'The version of the stored credential.' }) }),
+      },
+    },
+    async handle(request) {
+      const { caller, body } = request;
+      const changed = await changePin(organization, requesterOf('POST /v1/pin', request), caller.access, body);
+      return { status: 200, body: changed };
+    },
+  });
 }

@@ -1,19 +1,7 @@
 /** Queries for the six ledger reports that the security framework requires. */
 
 import type { Answer, Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
-import { z } from 'zod';
 import type { Queries } from '../../adapters/store/store.ts';
-
-const MAX_ROWS = 10_000;
-
-const time = z.iso.datetime({ offset: true, message: 'must be a time such as 2026-01-31T12:00:00Z' });
-
-/** Schema of the query string `?since=&until=&limit=`. */
-export const questionParameters = z.strictObject({
-  since: time.optional(),
-  until: time.optional(),
-  limit: z.coerce.number().int().min(1).max(MAX_ROWS).default(1_000),
-});
 
 /**
  * Runs a report. `since` is inclusive and `until` exclusive. They refer to block times, or to the gateway's clock for

@@ -1,34 +1,62 @@
 /** REST routes of the ledger: the six reports and rescans. */
 
-import { QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { z } from 'zod';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
-import type { RestRoute } from '../../base/rest-route.ts';
-import { ask, questionParameters } from './queries.ts';
+import { type RestRoute, route } from '../../base/rest-route.ts';
+import { ask } from './queries.ts';
 import { LedgerStore } from './store.ts';
 
-const rescan = z.strictObject({
-  from: z.int().min(0),
-  to: z.int().min(0),
+const MAX_ROWS = 10_000;
+
+const time = z.iso.datetime({ offset: true, message: 'must be a time such as 2026-01-31T12:00:00Z' });
+
+const reportQuery = z.strictObject({
+  since: time
+    .optional()
+    .meta({ description: 'The start of the time range, inclusive. Defaults to the beginning of the ledger.' }),
+  until: time.optional().meta({ description: 'The end of the time range, exclusive. Defaults to now.' }),
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(MAX_ROWS)
+    .default(1_000)
+    .meta({ description: 'The maximum number of rows to return.' }),
 });
+
+const reportSchema = z
+  .strictObject({
+    question: z.enum(QUESTIONS),
+    organization: z.string(),
+    since: z.string().exactOptional(),
+    until: z.string().exactOptional(),
+    block: z.int().nullable().meta({ description: 'The last block scanned, or null if scanning has not started.' }),
+    rows: z.array(z.record(z.string(), z.unknown())).meta({ description: 'The columns depend on the report.' }),
+    more: z.boolean().meta({ description: 'Whether rows were omitted because of `limit`.' }),
+  })
+  .meta({ id: 'LedgerReport' }) satisfies z.ZodType<Answer>;
 
 /** Scopes for reading reports and for requesting rescans. */
 export const READ_SCOPE = 'ledger:read';
 export const ADMIN_SCOPE = 'ledger:admin';
 
 export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
-  const question: RestRoute = {
+  const report = route({
     method: 'GET',
     path: '/v1/ledger/{question}',
     scope: READ_SCOPE,
     summary: 'Returns a ledger report for a time range: accounts, nodes, rates, contracts, connections or consensus.',
+    params: z.object({ question: z.enum(QUESTIONS).meta({ description: 'The report to return.' }) }),
+    query: reportQuery,
+    answers: { 200: { description: 'The report.', body: reportSchema } },
     handle: async ({ params, query }) => {
       const name = params.question as Question;
       if (!QUESTIONS.includes(name)) {
         throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${QUESTIONS.join(', ')}.` });
       }
-      const parsed = questionParameters.safeParse(Object.fromEntries(query));
+      const parsed = reportQuery.safeParse(Object.fromEntries(query));
       if (!parsed.success) {
         throw invalidParams('the query accepts only since and until (RFC 3339), and limit (1 to 10000)', {
           action: 'For example ?since=2026-01-31T00:00:00Z&limit=100',
@@ -36,13 +64,15 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
       }
       return { status: 200, body: await ask(store, organization, name, parsed.data) };
     },
-  };
-  const scan: RestRoute<z.output<typeof rescan>> = {
+  });
+  const rescan = route({
     method: 'POST',
     path: '/v1/ledger/rescans',
     scope: ADMIN_SCOPE,
-    body: rescan,
     summary: 'Rescans a range of blocks and replaces the data stored for it.',
+    body: z.strictObject({ from: z.int().min(0), to: z.int().min(0) }),
+    fields: { from: 'The first block to scan.', to: 'The last block to scan, inclusive.' },
+    answers: { 202: { description: 'The rescan was queued.', body: z.strictObject({ id: z.int() }) } },
     handle: async ({ body: { from, to } }) => {
       if (to < from)
         throw invalidParams('"to" must not be less than "from"', {
@@ -50,6 +80,6 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
         });
       return { status: 202, body: { id: await new LedgerStore(store).requestRescan(from, to) } };
     },
-  };
-  return [question, scan as RestRoute];
+  });
+  return [report, rescan];
 }

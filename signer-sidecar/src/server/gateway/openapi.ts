@@ -1,7 +1,7 @@
 /** Generates the OpenAPI 3.1 document from the REST routes and their schemas. */
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
-import { operationDetails } from './openapi-operations.ts';
+import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
 
 const problemSchema = z
   .looseObject({
@@ -112,17 +112,15 @@ export function openApiDocument(routes: readonly RestRoute[]): Json {
 }
 
 function operation(definition: RestRoute, components: Components, problem: Json): Json {
-  const { method, path, scope, body, summary } = definition;
-  const needsAdministrator = scope === 'signer:admin' && path !== '/v1/bootstrap';
-  const details = operationDetails[`${method} ${path}`] ?? {};
-  const { fields = {}, credentials = ['none'], note } = details;
-  const input = (schema: z.ZodType | undefined) => schema && described(components.of(schema, 'input'), fields);
+  const { method, path, scope, body, summary, note, fields = {}, credentials = ['none'], answers = {} } = definition;
+  const needsAdministrator = scope === ADMIN_SCOPE && definition.administrator !== 'notRequired';
+  const input = (schema: z.ZodType | undefined) => schema && components.of(schema, 'input');
   const parameters = [
-    ...parametersOf('path', input(details.path)),
-    ...parametersOf('query', input(definition.query ?? details.query)),
-    ...parametersOf('header', input(details.headers)),
+    ...parametersOf('path', input(definition.params)),
+    ...parametersOf('query', input(definition.query)),
+    ...parametersOf('header', input(definition.headers)),
   ];
-  const responses = Object.entries(definition.answers ?? details.answers ?? {}).map(([status, answer]) => [
+  const responses = Object.entries(answers).map(([status, answer]) => [
     status,
     { description: answer.description, ...(answer.body && jsonContent(components.of(answer.body, 'output'))) },
   ]);
@@ -132,7 +130,7 @@ function operation(definition: RestRoute, components: Components, problem: Json)
     description: `Requires the scope \`${scope}\`${needsAdministrator ? ' and an active administrator' : ''}.${note === undefined ? '' : ` ${note}`}`,
     security: credentials.map((scheme) => (scheme === 'none' ? { token: [] } : { token: [], [scheme]: [] })),
     ...(parameters.length === 0 ? {} : { parameters }),
-    ...(body && { requestBody: { required: true, ...jsonContent(input(body)!) } }),
+    ...(body && { requestBody: { required: true, ...jsonContent(described(input(body)!, fields)) } }),
     responses: {
       ...Object.fromEntries(responses),
       default: { description: 'The request failed.', content: { 'application/problem+json': { schema: problem } } },

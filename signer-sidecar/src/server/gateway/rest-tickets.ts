@@ -34,6 +34,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
       scope: SCOPE,
       summary:
         'Creates a URL that opens a WebSocket without headers. It allows reads and subscriptions as the caller, but no signing.',
+      credentials: ['none', 'session'],
       query: ticketQuery,
       answers: { 201: { description: 'The ticket was created.', body: ticketAnswer } },
       async handle({ query, caller, host }) {

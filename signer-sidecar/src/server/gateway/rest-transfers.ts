@@ -9,7 +9,7 @@ import {
 import { databaseError, noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
 import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
-import { ADMIN_SCOPE } from '../../domain/credentials/routes.ts';
+import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { checkNow } from '../../domain/signing/transactions/private-outcomes.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from '../../domain/signing/transfers/outcomes.ts';
@@ -22,6 +22,11 @@ const DEFAULT_PAGE = 50;
 const MAX_PAGE = 200;
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
+
+const idempotencyKey = z.string().max(200).optional().meta({
+  description:
+    'Makes the request safe to retry: requests with the same key and body result in one transfer. 1 to 200 visible ASCII characters.',
+});
 
 const transactionAnswer = z
   .strictObject({
@@ -100,8 +105,12 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       method: 'POST',
       path: '/v1/transfers',
       scope: 'rpc://eth_sendTransaction',
-      body: transferBody,
+      verifiesUser: true,
       summary: 'Transfers ERC-20 tokens or the native coin after checking the balance, and waits for the receipt.',
+      note: "Also requires the user's session or password. The password can be sent in the body instead of a header.",
+      credentials: ['session', 'password', 'none'],
+      headers: z.object({ 'Idempotency-Key': idempotencyKey }),
+      body: transferBody,
       answers: {
         200: { description: 'The transaction was mined and the funds were transferred.', body: transferAnswer },
         202: { description: 'The transaction was signed and sent, but is not mined yet.', body: transferAnswer },
@@ -117,6 +126,7 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       path: '/v1/transactions/{id}',
       scope: 'rpc://eth_getTransactionByHash',
       summary: `Returns one of the caller's transactions by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
+      params: z.object({ id: z.string().meta({ description: "The transaction's id or hash." }) }),
       answers: { 200: { description: 'The transaction.', body: transactionAnswer } },
       handle: (request) => oneTransaction(context, request),
     }),

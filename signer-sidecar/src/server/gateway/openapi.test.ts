@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { Scopes } from '../../base/scopes.ts';
 import { credentialRoutes } from '../../domain/credentials/routes.ts';
 import { ledgerRoutes } from '../../domain/ledger/routes.ts';
-import { operationDetails } from './openapi-operations.ts';
 
 const id = randomUUID();
 const person = { id, issuer: 'https://issuer.example', subject: 'alice' };
@@ -32,7 +31,7 @@ const routes = [
   ...ledgerRoutes(returning({ query: [{ id: '1', next_block: '8' }] }), 'alpha'),
 ];
 
-test.each(routes)('$method $path responds with the documented status and body', async ({ method, path, handle }) => {
+test.each(routes)('$method $path responds with the documented status and body', async ({ answers = {}, handle }) => {
   const { status, body } = await handle({
     params: { id, question: 'accounts' },
     query: new URLSearchParams({ since: now.toISOString() }),
@@ -41,7 +40,6 @@ test.each(routes)('$method $path responds with the documented status and body', 
     remoteAddress: '192.0.2.1',
     host: 'signer.example',
   });
-  const answers = operationDetails[`${method} ${path}`]?.answers ?? {};
   expect(Object.keys(answers)).toEqual([String(status)]);
   expect(answers[status]!.body?.parse(body)).toEqual(body);
 });

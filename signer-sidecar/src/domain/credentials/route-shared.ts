@@ -1,0 +1,38 @@
+/** Scopes, schemas and request helpers that the session and user routes share. */
+import { z } from 'zod';
+import { invalidParams } from '../../base/errors.ts';
+import type { RestRequest } from '../../base/rest-route.ts';
+import type { Asker } from './organization.ts';
+
+/** Scope that every user who may sign has. */
+export const USER_SCOPE = 'rpc://eth_accounts';
+/** Scope for administration. Routes that need the organization key also require an administrator's session. */
+export const ADMIN_SCOPE = 'signer:admin';
+
+export const DAY_SECONDS = 86_400;
+const MAX_PASSWORD_BYTES = 1024;
+
+export const password = z
+  .string()
+  .min(1)
+  .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must be at most ${MAX_PASSWORD_BYTES} bytes`);
+export const time = z.iso.datetime();
+export const issuer = z.string().meta({ description: "The issuer of the user's access tokens." });
+export const subject = z.string().meta({ description: "The user's name at that issuer." });
+
+export const flagSchema = (description: string) => z.enum(['true', 'false']).default('false').meta({ description });
+export const hasFlag = (request: RestRequest, name: string) => request.query.get(name) === 'true';
+
+/** @param method the route's name in the audit log */
+export function requesterOf(method: string, { caller, remoteAddress }: RestRequest): Asker {
+  return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
+}
+
+/** Returns the `{id}` path parameter. @throws RpcError if it is not a UUID */
+export function pathId({ params: { id } }: RestRequest): string {
+  if (id !== undefined && z.uuid().safeParse(id).success) return id;
+  throw invalidParams('id: must be a UUID', {
+    field: 'id',
+    action: 'Use an id from GET /v1/users or GET /v1/sessions.',
+  });
+}

@@ -1,0 +1,128 @@
+/** REST routes that open, list and close sessions. */
+import { z } from 'zod';
+import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { sessionRequired } from './refusals.ts';
+import {
+  ADMIN_SCOPE,
+  DAY_SECONDS,
+  flagSchema,
+  hasFlag,
+  issuer,
+  password,
+  pathId,
+  requesterOf,
+  subject,
+  time,
+  USER_SCOPE,
+} from './route-shared.ts';
+import type { SessionSeen } from './session-rows.ts';
+import type { Sessions } from './sessions.ts';
+
+const newSessionSchema = z
+  .strictObject({
+    id: z.uuid(),
+    secret: z.string().meta({ description: 'The value for the Quorum-Session header. It is returned only once.' }),
+    expiresAt: time,
+  })
+  .meta({ id: 'NewSession' });
+
+const sessionSchema = z
+  .strictObject({
+    id: z.uuid(),
+    issuer,
+    subject,
+    node: z.string().meta({ description: 'The node whose gateway opened the session.' }),
+    createdAt: time,
+    expiresAt: time,
+  })
+  .meta({ id: 'Session' });
+
+const sessionJson = ({
+  id,
+  issuer,
+  subject,
+  node,
+  createdAt,
+  expiresAt,
+}: SessionSeen): z.output<typeof sessionSchema> => ({
+  id,
+  issuer,
+  subject,
+  node,
+  createdAt: createdAt.toISOString(),
+  expiresAt: new Date(expiresAt).toISOString(),
+});
+
+const lifetime = z
+  .int()
+  .min(10)
+  .max(30 * DAY_SECONDS);
+
+const isAdministrator = ({ caller }: RestRequest) => caller.identity.scopes.has(ADMIN_SCOPE);
+
+export function sessionRoutes(sessions: Sessions): RestRoute[] {
+  return [
+    route({
+      method: 'POST',
+      path: '/v1/sessions',
+      scope: USER_SCOPE,
+      verifiesUser: true,
+      summary: "Opens a session with the caller's password. Send the returned secret in the Quorum-Session header.",
+      body: z.strictObject({ password, seconds: lifetime.optional() }),
+      fields: { password: "The caller's password.", seconds: 'The requested lifetime of the session, in seconds.' },
+      answers: { 201: { description: 'The session was opened.', body: newSessionSchema } },
+      async handle(request) {
+        const { password: given, seconds } = request.body;
+        const { id, secret, expiresAt } = await sessions.open(
+          requesterOf('POST /v1/sessions', request),
+          given,
+          seconds,
+        );
+        return { status: 201, body: { id, secret, expiresAt: new Date(expiresAt).toISOString() } };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/sessions',
+      scope: USER_SCOPE,
+      summary: "Lists the caller's open sessions. With ?all=true, an administrator gets those of all users.",
+      query: z.object({ all: flagSchema('Return the sessions of all users. Ignored without the scope signer:admin.') }),
+      answers: {
+        200: { description: 'The open sessions.', body: z.strictObject({ sessions: z.array(sessionSchema) }) },
+      },
+      async handle(request) {
+        const all = hasFlag(request, 'all') && isAdministrator(request);
+        const open = await sessions.list(requesterOf('GET /v1/sessions', request), all);
+        return { status: 200, body: { sessions: open.map(sessionJson) } };
+      },
+    }),
+    route({
+      method: 'DELETE',
+      path: '/v1/sessions/current',
+      scope: USER_SCOPE,
+      verifiesUser: true,
+      summary: 'Closes the session in the Quorum-Session header. All gateways apply this within seconds.',
+      credentials: ['session'],
+      answers: { 204: { description: 'The session was closed.' } },
+      async handle(request) {
+        const { access } = request.caller;
+        if (access?.kind !== 'session') throw sessionRequired();
+        await sessions.close(requesterOf('DELETE /v1/sessions/current', request), access.secret);
+        return { status: 204 };
+      },
+    }),
+    route({
+      method: 'DELETE',
+      path: '/v1/sessions/{id}',
+      scope: USER_SCOPE,
+      summary: "Revokes one of the caller's sessions. An administrator can revoke any user's session.",
+      params: z.object({ id: z.uuid().meta({ description: 'A session id from GET /v1/sessions.' }) }),
+      answers: { 204: { description: 'The session was revoked.' } },
+      async handle(request) {
+        const id = pathId(request);
+        await sessions.revoke(requesterOf('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));
+        return { status: 204 };
+      },
+    }),
+  ];
+}
