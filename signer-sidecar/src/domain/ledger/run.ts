@@ -1,5 +1,5 @@
 /**
- * Wires up a gateway's ledger: the observer and reports if it has a database, and peer events and metrics regardless.
+ * Wires up a gateway's ledger: the observer if it has a database, and peer events and metrics regardless.
  */
 
 import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
@@ -9,7 +9,6 @@ import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { Metrics } from '../../base/metrics.ts';
-import type { RestRoute } from '../../base/rest-route.ts';
 import type { PrivateState } from '../forward/private-state.ts';
 import type { LineContext } from './events.ts';
 import { HeadSignal } from './heads.ts';
@@ -19,7 +18,6 @@ import { nodeMetrics } from './node-metrics.ts';
 import { Observer } from './observer.ts';
 import { PeerWatcher } from './peers.ts';
 import { PrivateOutcomes } from './private-outcomes.ts';
-import { ledgerRoutes } from './routes.ts';
 import { LedgerStore } from './store.ts';
 import { ManagerWatcher } from './transaction-manager.ts';
 
@@ -38,11 +36,6 @@ export interface LedgerParts {
 
 export interface Ledger {
   stop(): Promise<void>;
-}
-
-/** Returns the ledger's routes. Separate from `startLedger`, because the gateway listens before the observer starts. */
-export function routesOfLedger(config: DoorConfig, store: Store | undefined): RestRoute[] {
-  return store === undefined ? [] : ledgerRoutes(store, config.node.organization);
 }
 
 export function startLedger({ config, chain, state, store, status, metrics, output, log }: LedgerParts): Ledger {

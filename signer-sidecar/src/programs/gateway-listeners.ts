@@ -1,0 +1,98 @@
+/** Builds a gateway's two TLS listeners: one for users, and one for the operator and monitoring. */
+import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { Logger } from 'pino';
+import type { StatusPoller } from '../adapters/geth/status-poller.ts';
+import type { Metrics } from '../base/metrics.ts';
+import type { TlsFiles } from '../base/tls-files.ts';
+import { DatabaseFilterStore } from '../domain/filters/database-store.ts';
+import { Filters } from '../domain/filters/filters.ts';
+import { MemoryFilterStore } from '../domain/filters/memory-store.ts';
+import type { Forwarding } from '../domain/forward/open.ts';
+import { Tracing } from '../domain/tracing/tracing.ts';
+import { EvidenceCollector } from '../server/evidence/collector.ts';
+import { Authenticator } from '../server/gateway/authenticate.ts';
+import { Dispatcher } from '../server/gateway/dispatch.ts';
+import { Door } from '../server/gateway/door.ts';
+import type { DrainTimes } from '../server/gateway/drain.ts';
+import type { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
+import { RestRouter } from '../server/gateway/rest.ts';
+import { OpsServer } from '../server/ops/server.ts';
+import type { Signing } from './gateway-signer.ts';
+
+export interface ListenerParts {
+  config: DoorConfig;
+  /** Returns the current TLS files, which change on reload. */
+  tls: () => TlsFiles;
+  forwarding: Forwarding;
+  /** Undefined if the gateway has no signer. */
+  signing: Signing | undefined;
+  issuers: FollowedIssuers;
+  metrics: Metrics;
+  log: Logger;
+}
+
+/** The caller must close `tracing` at shutdown. */
+export function createUserListener(
+  { config, tls, forwarding, signing, issuers, metrics, log }: ListenerParts,
+  drainTimes: DrainTimes,
+): { listener: Door; tracing: Tracing | undefined } {
+  const { nodes, privates, state } = forwarding;
+  const { signer, tickets, disabled } = signing ?? {};
+  const authenticator = new Authenticator(issuers, tickets, config.node, tls);
+  const filterStore = signing
+    ? new DatabaseFilterStore(signing.store, config.node.organization)
+    : new MemoryFilterStore();
+  const filters = new Filters({ store: filterStore, nodes, state });
+  const traces = config.tracing !== undefined && config.upstream !== null && config.node.role === 'Member';
+  const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!, forwarding.beforeReplay) : undefined;
+  const dispatcher = new Dispatcher({ nodes, privates, state, filters, tracing, signer, disabled, metrics, log });
+  const rest = new RestRouter(signing?.routes ?? []);
+  const listener = new Door({
+    config,
+    tls: tls(),
+    authenticator,
+    tickets,
+    disabled,
+    dispatcher,
+    rest,
+    nodes,
+    metrics,
+    log,
+    drainTimes,
+  });
+  return { listener, tracing };
+}
+
+/** @param ports returns the bound ports, which are known only after listening */
+export function createOpsListener(
+  { config, tls, forwarding: { own }, signing, issuers, metrics, log }: ListenerParts,
+  status: Pick<StatusPoller, 'get'>,
+  ports: () => { users: number; ops: number },
+): OpsServer {
+  const evidence = new EvidenceCollector({
+    processes: config.evidence.processes.map(({ command, ...process }) => ({
+      ...process,
+      ...(command === undefined ? {} : { command }),
+    })),
+    tls,
+    listeners: () => [
+      { name: 'door', port: ports().users, mutual: false },
+      { name: 'ops', port: ports().ops, mutual: true },
+    ],
+    door: { config, issuers: () => issuers.issuers, port: () => ports().users, tls, chain: own },
+    selfTests: signing?.selfTests,
+  });
+  return new OpsServer({
+    config,
+    tls,
+    status,
+    evidence,
+    issuers: () => issuers.status(),
+    registry: metrics.registry,
+    chain: own,
+    audit: signing?.audit,
+    dump: signing?.dump,
+    keyOpening: signing?.keyOpening,
+    log,
+  });
+}

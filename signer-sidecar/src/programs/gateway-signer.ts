@@ -1,0 +1,263 @@
+/** Wires up the signing side of a gateway: database, tokens, policies, users, audit log and REST routes. */
+import { hostname, tmpdir } from 'node:os';
+import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import type { Logger } from 'pino';
+import { openStore } from '../adapters/store/open.ts';
+import type { Store } from '../adapters/store/store.ts';
+import type { Metrics } from '../base/metrics.ts';
+import type { RestRoute } from '../base/rest-route.ts';
+import { checkpointKeys } from '../domain/accounts/imported.ts';
+import { accountCheckpointKey, type CheckpointOptions } from '../domain/audit/checkpoints.ts';
+import { exportAudit } from '../domain/audit/export.ts';
+import type { AuditLog } from '../domain/audit/log.ts';
+import { dumpStore } from '../domain/backup/store-dump.ts';
+import type { DisabledUsers } from '../domain/credentials/disabled-users.ts';
+import { type Credentials, openCredentials } from '../domain/credentials/open.ts';
+import { SeparationWatch } from '../domain/credentials/separation-watch.ts';
+import type { Forwarding } from '../domain/forward/open.ts';
+import { AuditCheck } from '../domain/ledger/audit-check.ts';
+import { ledgerRoutes } from '../domain/ledger/routes.ts';
+import { LogSealer } from '../domain/logs/sealer.ts';
+import { PolicyEngine } from '../domain/policies/engine.ts';
+import { PolicyFile } from '../domain/policies/file.ts';
+import { PolicyHistory } from '../domain/policies/history.ts';
+import type { RepairOptions } from '../domain/signing/transactions/repair.ts';
+import { Signer } from '../domain/signing/transactions/signer.ts';
+import { KeyOpening } from '../domain/unsealing/opening.ts';
+import { runSelfTests } from '../server/evidence/self-tests.ts';
+import { reportRoutes } from '../server/gateway/rest-reports.ts';
+import { ticketRoutes } from '../server/gateway/rest-tickets.ts';
+import { signerRoutes } from '../server/gateway/routes.ts';
+import { Tickets } from '../server/gateway/tickets.ts';
+import { ReplicationWatch } from '../server/ops/replication.ts';
+import type { AuditSource, DumpSource } from '../server/ops/server.ts';
+import { withObserved } from '../server/ops/signer-status.ts';
+import { accountOf, type HsmOverrides, registerAccountTokenMetrics, startTokens, type Tokens } from './gateway-hsm.ts';
+
+export interface SignerOverrides extends HsmOverrides {
+  store?: Store;
+  repair?: RepairOptions;
+  checkpoints?: CheckpointOptions;
+  /** The process's hash-chained log. Its head is signed if the gateway has a signer. */
+  chained?: ChainedLog;
+  /** Interval of the database replication check. */
+  replicationMs?: number;
+}
+
+export interface Signing {
+  signer: Signer;
+  audit: AuditSource;
+  dump: DumpSource;
+  keyOpening: KeyOpening | undefined;
+  store: Store;
+  tickets: Tickets;
+  disabled: DisabledUsers | undefined;
+  routes: RestRoute[];
+  selfTests(all: boolean): Promise<SelfTests>;
+  status(): SignerStatus;
+  stop(): Promise<void>;
+}
+
+/** The dependencies that a signer's components share. */
+interface SignerParts extends Tokens {
+  config: DoorConfig;
+  signerConfig: SignerConfig;
+  forwarding: Forwarding;
+  store: Store;
+  metrics: Metrics;
+  log: Logger;
+  overrides: SignerOverrides;
+}
+
+export async function startSigner(
+  config: DoorConfig,
+  forwarding: Forwarding,
+  metrics: Metrics,
+  log: Logger,
+  overrides: SignerOverrides,
+): Promise<Signing> {
+  const signerConfig = config.signer!;
+  const { organization } = config.node;
+  const store = overrides.store ?? openStore(signerConfig.database, log);
+  // `signer` and `credentials` are created below, before the first call of the callbacks that use them.
+  const audit = (): AuditLog => signer.context.audit;
+  const { hsm, service } = await startTokens(signerConfig, { store, audit, metrics, log }, overrides);
+  const parts: SignerParts = { config, signerConfig, forwarding, store, hsm, service, metrics, log, overrides };
+  const policies = followPolicies(signerConfig.policiesFile, metrics, log);
+  const history = policies && new PolicyHistory(store, organization, policies.file);
+  history?.start();
+  const signer: Signer = createSigner(parts, policies?.engine, () => credentials!);
+  registerAccountTokenMetrics(hsm, metrics);
+  metrics.gauge('quorum_signer_database_up', '1 if the database is reachable.', () => (store.ready() ? 1 : 0));
+  const credentials = startCredentials(parts, signer);
+  const auditing = startAuditing(parts, signer);
+  signer.start();
+  const accounts = signer.context.accounts.all();
+  const separation = service && new SeparationWatch({ service: service.hsm, accounts, audit: audit(), log });
+  separation?.start();
+  const keyOpening = createKeyOpening(parts, signer);
+  const tickets = new Tickets(store, organization);
+  tickets.start();
+  const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
+  return {
+    signer,
+    audit: (write, options) => exportAudit(store, write, options),
+    dump: (write) => dumpStore(store, write),
+    keyOpening,
+    store,
+    tickets,
+    disabled: credentials?.disabled,
+    routes: restRoutes(parts, signer, credentials, tickets),
+    selfTests: (all) =>
+      runSelfTests(
+        { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
+        all,
+      ),
+    status: statusReader(parts, signer, policies?.file, separation),
+    async stop() {
+      credentials?.stop();
+      separation?.stop();
+      tickets.stop();
+      history?.stop();
+      policies?.file.close();
+      await auditing.stop();
+      await signer.stop();
+      await Promise.all([hsm.stop(), service?.hsm.stop()]);
+      await store.close();
+    },
+  };
+}
+
+function createSigner(
+  { config, signerConfig, forwarding, store, hsm, service, metrics, log, overrides }: SignerParts,
+  policies: PolicyEngine | undefined,
+  credentials: () => Credentials,
+): Signer {
+  const { nodes, privates, state } = forwarding;
+  return new Signer({
+    config: signerConfig,
+    chainConfig: config.chain,
+    // Replicas of a signer Deployment share one configuration, so each is named after its pod.
+    ...(config.node.role === 'Signer' ? { node: hostname(), replicaOf: config.node.name } : { node: config.node.name }),
+    organization: config.node.organization,
+    hsm,
+    store,
+    chain: nodes,
+    privates,
+    state,
+    log,
+    ...(overrides.repair === undefined ? {} : { repair: overrides.repair }),
+    ...(overrides.checkpoints === undefined ? {} : { checkpoints: overrides.checkpoints }),
+    ...(service === undefined ? {} : { checkpointKey: service.key }),
+    onAudit: {
+      entries: (entries) => metrics.auditEntries(entries.map(({ purpose }) => purpose.kind)),
+      checkpoint: (seconds) => metrics.auditCheckpoint(seconds),
+      failure: (what) => metrics.auditFailure(what),
+    },
+    policies,
+    authorizers:
+      accountOf(hsm) === undefined ? [] : [{ authorize: (caller) => credentials().access.authorize(caller) }],
+    onRefusal: (rule) => metrics.policyRefusal(rule),
+    onSignature: (purpose, seconds, ok) => metrics.signature(purpose, seconds, ok),
+    onReport: (account, report) => metrics.report(account.address, report),
+    onForeign: (address, count) => metrics.foreign(address, count),
+  });
+}
+
+function startCredentials(
+  { config, signerConfig, store, hsm, metrics, log }: SignerParts,
+  { context }: Signer,
+): Credentials | undefined {
+  const account = accountOf(hsm);
+  if (account === undefined) return undefined;
+  const node = { ...config.node, name: context.node };
+  return openCredentials({ node, signer: signerConfig, store, hsm: account, audit: context.audit, metrics, log });
+}
+
+/** Starts the continuous verification of the audit log, and the sealing of the process's log. */
+function startAuditing(
+  { store, hsm, service, metrics, log, overrides: { chained } }: SignerParts,
+  { context: { accounts, audit } }: Signer,
+): { stop(): Promise<unknown> } {
+  const publicKeys = () =>
+    [...checkpointKeys(hsm.keys(), accounts.all()), ...(service?.hsm.keys() ?? [])].map(({ publicKey }) => publicKey);
+  const auditCheck = new AuditCheck({ store, publicKeys, registry: metrics.registry, log });
+  auditCheck.start();
+  const key = service?.key ?? accountCheckpointKey(hsm, accounts.all()[0]!);
+  const sealer = chained && new LogSealer({ chained, key, audit, store, log });
+  sealer?.start();
+  return { stop: () => Promise.all([auditCheck.stop(), sealer?.stop()]) };
+}
+
+function createKeyOpening(
+  { config, signerConfig, service, metrics, log }: SignerParts,
+  { context }: Signer,
+): KeyOpening | undefined {
+  if (service === undefined) return undefined;
+  return new KeyOpening({
+    organization: config.node.organization,
+    tokenLabel: signerConfig.service!.hsm.tokenLabel,
+    hsm: service.hsm,
+    audit: context.audit,
+    registry: metrics.registry,
+    log,
+  });
+}
+
+function restRoutes(
+  { config, store, service }: SignerParts,
+  { context }: Signer,
+  credentials: Credentials | undefined,
+  tickets: Tickets,
+): RestRoute[] {
+  const { organization } = config.node;
+  const reports = service === undefined ? [] : reportRoutes(context, organization, service.key);
+  const more = [
+    ...(credentials?.routes ?? []),
+    ...ticketRoutes(tickets),
+    ...reports,
+    ...ledgerRoutes(store, organization),
+  ];
+  return signerRoutes(context, more).map((route) => credentials?.guard(route) ?? route);
+}
+
+function statusReader(
+  { signerConfig: { database }, store, hsm, overrides }: SignerParts,
+  signer: Signer,
+  policies: PolicyFile | undefined,
+  separation: SeparationWatch | undefined,
+): () => SignerStatus {
+  const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
+  return () =>
+    withObserved(withPolicies(signer.status(), policies), {
+      hsm,
+      database,
+      replication,
+      separation: separation?.latest(),
+    });
+}
+
+function followPolicies(
+  path: string | undefined,
+  metrics: Metrics,
+  log: Logger,
+): { file: PolicyFile; engine: PolicyEngine } | undefined {
+  if (path === undefined) return undefined;
+  const file = new PolicyFile(path, log);
+  metrics.policies(
+    () => file.status(),
+    () => file.failures(),
+  );
+  return { file, engine: new PolicyEngine(() => file.snapshot()) };
+}
+
+/** Adds the policy status. A signer without loaded policies signs nothing, so it is not ready. */
+function withPolicies(status: SignerStatus, file: PolicyFile | undefined): SignerStatus {
+  if (file === undefined) return status;
+  const policies = file.status();
+  if (policies.hash !== undefined) return { ...status, policies };
+  return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
+}
