@@ -1,5 +1,6 @@
 import { type HsmSigner, type HsmSignerStatus, hsmSignerSpec } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import type { SignerObservation } from '../../src/controllers/hsm-signer/observation.ts';
 import type { PinReading, TokenReading } from '../../src/controllers/hsm-signer/readings.ts';
 
@@ -129,20 +130,20 @@ export function observation(changes: Partial<SignerObservation> = {}): SignerObs
   };
 }
 
-export function readyPod(ready = true): KubeObject {
-  return {
+export function readyPod(ready = true): Pod {
+  return partial<Pod>({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'alpha-signer-postgres-0', namespace: 'demo-alpha' },
     status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
-  };
+  });
 }
 
 export function job(
   condition?: 'Complete' | 'Failed',
   at = '2026-01-01T00:00:00Z',
   reason = 'BackoffLimitExceeded',
-): KubeObject {
+): Job {
   const conditions = condition
     ? [
         {
@@ -154,7 +155,7 @@ export function job(
         },
       ]
     : [];
-  return {
+  return partial<Job>({
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
@@ -164,5 +165,5 @@ export function job(
       annotations: { 'quorum-operator.io/pin-version': '7' },
     },
     status: { conditions },
-  };
+  });
 }

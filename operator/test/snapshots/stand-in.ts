@@ -2,14 +2,17 @@
  * A stand-in for external-snapshotter: a VolumeSnapshot CRD with the real group and names, and a minimal schema. The
  * calling test acts as the snapshot controller. No volume is copied.
  */
+
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { CustomResourceDefinition } from '@quorum-operator/common/kube/manifests.ts';
 import { CUSTOMRESOURCEDEFINITIONS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { VolumeSnapshot } from '../../src/controllers/backup/observation.ts';
 
 const [GROUP, PLURAL, KIND] = ['snapshot.storage.k8s.io', 'volumesnapshots', 'VolumeSnapshot'];
 const NAME = `${PLURAL}.${GROUP}`;
 
-export const VOLUMESNAPSHOTS: ResourceType = {
+export const VOLUMESNAPSHOTS: ResourceType<VolumeSnapshot> = {
   group: GROUP,
   version: 'v1',
   plural: PLURAL,
@@ -18,9 +21,13 @@ export const VOLUMESNAPSHOTS: ResourceType = {
 };
 
 const text = { type: 'string' };
-const object = (properties: object, required: readonly string[] = []) => ({ type: 'object', properties, required });
+const object = <Properties>(properties: Properties, required: readonly string[] = []) => ({
+  type: 'object',
+  properties,
+  required,
+});
 
-const crd: KubeObject = {
+const crd: CustomResourceDefinition = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: {

@@ -1,9 +1,9 @@
-import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { ConfigMap, Job } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   EVENTS,
@@ -15,7 +15,7 @@ import {
   SECRETS,
   SERVICEACCOUNTS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -43,12 +43,12 @@ const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
-const state = async (name = 'nightly') => (await get(QUORUMBACKUPS, name))?.status as QuorumBackupStatus | undefined;
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
+const state = async (name = 'nightly') => (await get(QUORUMBACKUPS, name))?.status;
 const becomes = (reason: string, type = 'Ready', name = 'nightly') =>
   eventually(
     async () => {
-      const condition = getCondition((await state(name))?.conditions as Condition[] | undefined, type);
+      const condition = getCondition((await state(name))?.conditions, type);
       return condition?.reason === reason ? condition : undefined;
     },
     `QuorumBackup ${name} has reason ${reason}`,
@@ -58,19 +58,19 @@ const jobsOf = async (name = 'nightly') => {
   const labelSelector = Object.entries(backupSelector({ name }))
     .map((pair) => pair.join('='))
     .join(',');
-  return (await client.list<KubeObject>(JOBS, { namespace, labelSelector })).items;
+  return (await client.list(JOBS, { namespace, labelSelector })).items;
 };
 const secret = (name: string, data: Record<string, string> = { a: 'YQ==' }) =>
   client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data });
 
 /** Stands in for the kubelet and the Job controller: finishes the Job with a pod that has this termination message. */
-async function end(job: KubeObject, words: object, container: 'write' | 'prove'): Promise<void> {
+async function end(job: Job, words: object, container: 'write' | 'prove'): Promise<void> {
   const name = job.metadata.name;
   const template = job.spec.template;
   await client.create(PODS, {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+    metadata: { name, namespace, labels: { ...template.metadata!.labels, 'batch.kubernetes.io/job-name': name } },
     spec: { ...template.spec, containers: template.spec.containers },
   });
   const ok = (words as { ok?: boolean }).ok !== false;
@@ -154,7 +154,7 @@ describe('a QuorumBackup', () => {
     await secret('member-nodekey', { nodekey: 'YQ==' });
     const name = `${consortium}-genesis`;
     // The operator may have just created the ConfigMap.
-    const genesis = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } };
+    const genesis: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } };
     await client.create(CONFIGMAPS, { ...genesis, data: { 'genesis.json': '{}' } }).catch((error: unknown) => {
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
     });
@@ -170,7 +170,7 @@ describe('a QuorumBackup', () => {
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     });
     const [job] = await eventually(async () => ((await jobsOf()).length > 0 ? jobsOf() : undefined), 'a Job', 30_000);
-    const volumes = job!.spec.template.spec.volumes as { secret?: { secretName: string } }[];
+    const volumes = job!.spec.template.spec.volumes!;
     expect(volumes.flatMap((volume) => volume.secret?.secretName ?? []).sort()).toEqual([
       'member-nodekey',
       'organization-ca',
@@ -183,7 +183,7 @@ describe('a QuorumBackup', () => {
 
   it('finds its running Job before the cache shows it', async () => {
     const [job] = await jobsOf();
-    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     const behind = vi.spyOn(operator.deps.informers.of(JOBS), 'list').mockReturnValue([]);
     const { jobs } = await gather(operator.deps, backup, true);
     expect(behind).toHaveBeenCalled();
@@ -196,7 +196,7 @@ describe('a QuorumBackup', () => {
     const finalizers = [VOTE_OUT_FINALIZER];
     await client.create(QUORUMNODES, { ...leaving, metadata: { ...leaving.metadata, finalizers } });
     await client.delete(QUORUMNODES, { namespace, name: 'leaving' });
-    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     const read = async () => {
       const observation = await gather(operator.deps, backup, true);
       return observation.leaving?.length === 1 && observation;
@@ -212,7 +212,7 @@ describe('a QuorumBackup', () => {
   it("copies a key Secret's annotations, except the deletion confirmation", async () => {
     const annotations = { 'quorum-operator.io/confirm-deletion': 'member-nodekey', 'example.com/note': 'kept' };
     await client.patch(SECRETS, { namespace, name: 'member-nodekey' }, { metadata: { annotations } });
-    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     const sources = async () => JSON.stringify((await gather(operator.deps, backup, true)).sources);
     await expect.poll(sources).toContain('example.com/note');
     expect(await sources()).not.toContain('confirm-deletion');
@@ -231,12 +231,12 @@ describe('a QuorumBackup', () => {
   });
 
   it('checks its destination with a pod that mounts only the destination, read-only', async () => {
-    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     expect(await observeStore(operator.deps, backup)).toBeUndefined();
-    const [job] = (await client.list<KubeObject>(JOBS, { namespace, labelSelector: LOOKS })).items;
+    const [job] = (await client.list(JOBS, { namespace, labelSelector: LOOKS })).items;
     const { containers, volumes } = job!.spec.template.spec;
     expect(volumes).toEqual([{ name: 'destination', persistentVolumeClaim: { claimName: 'backups' } }]);
-    expect(containers[0].volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
+    expect(containers[0]!.volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
     await end(job!, { damaged: ['nightly-1'] }, 'prove');
     const seen = await eventually(() => observeStore(operator.deps, backup), 'the result of the check', 30_000);
     expect(seen).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
@@ -247,10 +247,10 @@ describe('a QuorumBackup', () => {
   it('is not current while the destination check misses the backup, and recovers when it is found', async () => {
     expect((await becomes('BackupLost', 'BackupsCurrent')).status).toBe('False');
     await becomes('BackupLost');
-    const backup = (await get(QUORUMBACKUPS, 'nightly')) as unknown as QuorumBackup;
+    const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     const later = { ...operator.deps, now: () => new Date(Date.now() + 600_000) };
     await observeStore(later, backup);
-    const looks = await client.list<KubeObject>(JOBS, { namespace, labelSelector: LOOKS });
+    const looks = await client.list(JOBS, { namespace, labelSelector: LOOKS });
     const job = looks.items.find(({ status }) => !status?.conditions)!;
     const { name, time, contents } = (await state())!.lastVerified!;
     await end(job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');

@@ -1,6 +1,9 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import {
   JOBS,
   LEASES,
@@ -10,7 +13,7 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -72,12 +75,12 @@ const doors = new TestDoors({ credentials: () => undefined });
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string, where = namespace) =>
-  client.get<KubeObject>(type, { namespace: where, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string, where = namespace) =>
+  client.get(type, { namespace: where, name });
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
-const reason = async (type: ResourceType, name: string) =>
-  getCondition((await get(type, name))?.status?.conditions as Condition[], 'Ready')?.reason;
+const reason = async (type: ResourceType<QuorumNode | QuorumBackup>, name: string) =>
+  getCondition((await get(type, name))?.status?.conditions, 'Ready')?.reason;
 const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
 const replicas = (wanted: number) =>
   eventually(
@@ -91,7 +94,7 @@ const jobOf = (backup: string) =>
   eventually(
     async () => {
       const name = (await get(QUORUMBACKUPS, backup))?.status?.copy?.name;
-      return name && (await get(JOBS, name));
+      return name === undefined ? undefined : get(JOBS, name);
     },
     `a Job of ${backup}`,
     40_000,
@@ -117,14 +120,14 @@ async function stopPod(): Promise<void> {
   await client.delete(PODS, { namespace, name: `${MEMBER}-0` });
 }
 /** Creates the Job's pod if needed, and sets the state of its `copy` container. */
-async function copying(job: KubeObject, state: object): Promise<void> {
+async function copying(job: Job, state: object): Promise<void> {
   const { name } = job.metadata;
   const { template } = job.spec;
   if (!(await get(PODS, name)))
     await client.create(PODS, {
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+      metadata: { name, namespace, labels: { ...template.metadata!.labels, 'batch.kubernetes.io/job-name': name } },
       spec: template.spec,
     });
   const status = { name: 'copy', image: 'i', imageID: '', ready: false, restartCount: 0, state };
@@ -185,7 +188,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     expect(await holder()).toBe(`${namespace}/${MEMBER}`);
     const { copy } = (await get(QUORUMBACKUPS, 'cold'))!.status!;
     expect(copy).toMatchObject({ node: MEMBER, block: expect.any(Number) });
-    expect(await get(JOBS, copy.name)).toBeUndefined();
+    expect(await get(JOBS, copy!.name)).toBeUndefined();
   });
 
   it('resumes after an operator restart with a Job that mounts the volume read-only and runs geth', async () => {
@@ -193,7 +196,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await stopPod();
     operator = await start();
     const { spec } = (await jobOf('cold')).spec.template;
-    const containers = spec.initContainers as { name: string; image: string; volumeMounts: object[] }[];
+    const containers = spec.initContainers!;
     expect(containers.map(({ name }) => name)).toEqual(['copy', 'write', 'unpack', 'head']);
     expect(containers[0]!.volumeMounts).toContainEqual(expect.objectContaining({ name: 'chain', readOnly: true }));
     expect(containers[3]!.image).toBe('test.local/quorum:1');
@@ -235,8 +238,8 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     const job = await jobOf('halted');
     await copying(job, { running: {} });
     const progress = async (status: string, reason: string) => {
-      const { status: before } = (await client.get<KubeObject>(CONSORTIUMS, { name: consortium }))!;
-      const others = ((before?.conditions ?? []) as Condition[]).filter(({ type }) => type !== 'ChainProgressing');
+      const { status: before } = (await client.get(CONSORTIUMS, { name: consortium }))!;
+      const others = (before?.conditions ?? []).filter(({ type }) => type !== 'ChainProgressing');
       const told = {
         type: 'ChainProgressing',
         status,

@@ -2,7 +2,6 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium.ts';
@@ -94,7 +93,7 @@ const STANDS_STILL = 'the chain has halted and may need this node to resume';
  * was stopped, or recovery is waiting for the rollout lock, which the stopped node holds.
  */
 function isNeeded({ consortium }: BackupObservation, node: QuorumNode): boolean {
-  const progress = getCondition(consortium?.status?.conditions as Condition[] | undefined, PROGRESS_CONDITION);
+  const progress = getCondition(consortium?.status?.conditions, PROGRESS_CONDITION);
   return progress?.status === 'False' && (isSeated(node) || progress.reason === haltReasons.ChainHalted);
 }
 

@@ -1,4 +1,4 @@
-import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import {
   CONSORTIUMS,
   HSMSIGNERS,
@@ -9,7 +9,7 @@ import {
 import { certificateUri } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
-import { type Condition, type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
@@ -39,7 +39,7 @@ const CONCURRENCY = 2;
 const LOOK_AGAIN = { missing: 10, running: 60, longest: 3600 } as const;
 
 export function quorumBackupController(deps: ControllerDeps): Controller {
-  const backups = deps.informers.of<KubeObject>(QUORUMBACKUPS);
+  const backups = deps.informers.of(QUORUMBACKUPS);
   const beside = ({ metadata }: KubeObject): Key[] => backups.list(metadata.namespace).map(keyOf);
   return new Controller({
     name: 'quorumbackup',
@@ -49,20 +49,20 @@ export function quorumBackupController(deps: ControllerDeps): Controller {
     now: deps.now,
     reconcile: (key) => reconcile(deps, key),
     watches: [
-      ...[JOBS, PODS, SERVICEACCOUNTS].map((type) => ({
-        informer: deps.informers.of<KubeObject>(type),
+      ...[JOBS, PODS, SERVICEACCOUNTS].map((type: ResourceType) => ({
+        informer: deps.informers.of(type),
         keys: instanceOf,
       })),
-      ...[QUORUMNODES, TESSERANODES, HSMSIGNERS].map((type) => ({
-        informer: deps.informers.of<KubeObject>(type),
+      ...[QUORUMNODES, TESSERANODES, HSMSIGNERS].map((type: ResourceType) => ({
+        informer: deps.informers.of(type),
         keys: beside,
       })),
       {
-        informer: deps.informers.of<KubeObject>(CONSORTIUMS),
+        informer: deps.informers.of(CONSORTIUMS),
         keys: (consortium: KubeObject) =>
           backups
             .list()
-            .filter(({ spec }) => spec?.consortiumRef?.name === consortium.metadata.name)
+            .filter(({ spec }) => spec.consortiumRef.name === consortium.metadata.name)
             .map(keyOf),
       },
     ],
@@ -71,9 +71,9 @@ export function quorumBackupController(deps: ControllerDeps): Controller {
 }
 
 async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
-  const cached = deps.informers.of<KubeObject>(QUORUMBACKUPS).get(key);
+  const cached = deps.informers.of(QUORUMBACKUPS).get(key);
   if (!cached || cached.metadata.deletionTimestamp) return { kind: 'done' };
-  const found = deps.status.withLatest(QUORUMBACKUPS, cached) as unknown as QuorumBackup;
+  const found = deps.status.withLatest(QUORUMBACKUPS, cached);
   const rejections = new Rejections(deps, QUORUMBACKUPS, found);
   return rejections.during(() => reconcileBackup(deps, found, rejections));
 }
@@ -136,7 +136,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     if ('reason' in begun) problems.push(begun);
     else {
       handled = step.request ?? handled;
-      deps.events.event(found as unknown as KubeObject, {
+      deps.events.event(found, {
         type: 'Normal',
         reason: reasons.BackupRunning,
         message: `Backup ${begun.name} started (${step.why}).`,
@@ -166,7 +166,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   if (await rejections.report(next, verdict(noted, observation, problems, step, now))) {
     tell(deps, found, next);
     const warning = retentionEvent(found.status, next);
-    if (warning) deps.events.event(found as unknown as KubeObject, warning);
+    if (warning) deps.events.event(found, warning);
   }
   return outcome(problems, step, next.nextSchedule, now);
 }
@@ -238,7 +238,7 @@ async function makeJob(
 ): Promise<JobReading> {
   const frame = frameOf(backup);
   const policy = backupNetworkPolicy(frame, plan);
-  const live = deps.informers.of<KubeObject>(NETWORKPOLICIES).get(keyOf(policy));
+  const live = deps.informers.of(NETWORKPOLICIES).get(keyOf(policy));
   await deps.applier.apply(NETWORKPOLICIES, policy, live ?? null);
   await deps.applier.createOnly(CONFIGMAPS, backupConfigMap(frame, plan), null);
   const job = await deps.client.create(JOBS, withPodSettings(backupJob(frame, plan), backupPodSettings(deps, backup)));
@@ -261,19 +261,14 @@ async function removeFormer(deps: ControllerDeps, { backup, jobs }: BackupObserv
     );
   }
   const selector = Object.entries(backupSelector({ name }));
-  for (const { metadata } of deps.informers.of<KubeObject>(CONFIGMAPS).list(namespace)) {
+  for (const { metadata } of deps.informers.of(CONFIGMAPS).list(namespace)) {
     if (!selector.every(([key, value]) => metadata.labels?.[key] === value)) continue;
     await deps.client.delete(CONFIGMAPS, { namespace: namespace!, name: metadata.name }, {});
   }
 }
 
-function tell(
-  deps: ControllerDeps,
-  before: QuorumBackup,
-  after: { conditions?: unknown; lastBackup?: { name: string } | undefined },
-): void {
-  const ready = (status: { conditions?: unknown } | undefined) =>
-    getCondition(status?.conditions as Condition[] | undefined, 'Ready');
+function tell(deps: ControllerDeps, before: QuorumBackup, after: QuorumBackupStatus): void {
+  const ready = (status: QuorumBackupStatus | undefined) => getCondition(status?.conditions, 'Ready');
   const [was, is] = [ready(before.status), ready(after)];
   const another = before.status?.lastBackup?.name !== after.lastBackup?.name;
   // The stored message may end with a rejection.
@@ -281,7 +276,7 @@ function tell(
   const bad =
     is.status === 'False' && ![reasons.BackupRunning, reasons.BackupPending].includes(is.reason as 'BackupRunning');
   const type = bad ? 'Warning' : 'Normal';
-  deps.events.event(before as unknown as KubeObject, {
+  deps.events.event(before, {
     type,
     reason: is.reason,
     message: is.message,

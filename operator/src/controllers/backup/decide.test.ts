@@ -6,7 +6,7 @@ import {
 } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { backupConfigSchema } from '@quorum-operator/common/contracts/backup-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Container, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { frameOf } from '../../domain/backup/frame.ts';
@@ -262,7 +262,7 @@ describe('the QuorumBackup conditions', () => {
 });
 
 describe('the backup Job', () => {
-  const secret = (name: string): KubeObject => ({
+  const secret = (name: string): Secret => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name, namespace: 'demo-alpha' },
@@ -338,13 +338,13 @@ describe('the backup Job', () => {
     const pod = made.spec.template.spec;
     expect(pod.automountServiceAccountToken).toBe(false);
     expect(pod.serviceAccountName).toBeUndefined();
-    const secrets = (container: { volumeMounts: { name: string }[] }) =>
-      container.volumeMounts
-        .map(({ name }) => pod.volumes.find((volume: { name: string }) => volume.name === name)?.secret?.secretName)
+    const secrets = (container: Container) =>
+      container
+        .volumeMounts!.map(({ name }) => pod.volumes!.find((volume) => volume.name === name)?.secret?.secretName)
         .filter((name) => name !== undefined);
-    expect(secrets(pod.initContainers[0])).toEqual(['alpha-member-nodekey', 'organization-ca', 's3']);
-    expect(secrets(pod.containers[0])).toEqual(['s3']);
-    expect(pod.volumes.find(({ name }: { name: string }) => name === 'proof').emptyDir.medium).toBe('Memory');
+    expect(secrets(pod.initContainers![0]!)).toEqual(['alpha-member-nodekey', 'organization-ca', 's3']);
+    expect(secrets(pod.containers[0]!)).toEqual(['s3']);
+    expect(pod.volumes!.find(({ name }) => name === 'proof')!.emptyDir!.medium).toBe('Memory');
   });
 
   it('fetches an embedded database from the Tessera sidecar with its own client certificate', () => {
@@ -367,23 +367,23 @@ describe('the backup Job', () => {
     });
     const plan = planOf(seen, 'nightly-1', '2026-03-10T12:00:00Z');
     expect(backupConfigSchema.parse(plan.config).chain).toMatchObject({ node: 'm', block: 12 });
-    const { initContainers, containers } = backupJob(frameOf(seen.backup), plan).spec.template.spec;
+    const { initContainers = [], containers } = backupJob(frameOf(seen.backup), plan).spec.template.spec;
     const with_ = (volume: string) =>
       [...initContainers, ...containers]
-        .filter(({ volumeMounts }) => volumeMounts.some(({ name }: { name: string }) => name === volume))
+        .filter(({ volumeMounts }) => volumeMounts!.some(({ name }) => name === volume))
         .map(({ name }) => name);
     expect(with_('chain')).toEqual(['copy']);
-    expect(initContainers[0].volumeMounts.at(-1)).toMatchObject({ readOnly: true, subPath: 'old' });
+    expect(initContainers[0]!.volumeMounts!.at(-1)).toMatchObject({ readOnly: true, subPath: 'old' });
     expect(initContainers[3]).toMatchObject({ name: 'head', image: 'geth:1' });
-    expect(initContainers[3].volumeMounts.map(({ name }: { name: string }) => name)).toEqual(['trial', 'geth-tmp']);
+    expect(initContainers[3]!.volumeMounts!.map(({ name }) => name)).toEqual(['trial', 'geth-tmp']);
     expect(with_('proof')).toEqual(['copy', 'write', 'unpack', 'prove']);
   });
 
   it('runs the restore test in a memory volume sized from spec.resources', () => {
     const memory = (spec: object) => {
       const pod = of(spec).job.spec.template.spec;
-      const scratch = pod.volumes.find(({ name }: { name: string }) => name === 'scratch')?.emptyDir;
-      return [pod.containers[0].resources.limits.memory, scratch?.medium, scratch?.sizeLimit];
+      const scratch = pod.volumes!.find(({ name }) => name === 'scratch')?.emptyDir;
+      return [pod.containers[0]!.resources!.limits!.memory, scratch?.medium, scratch?.sizeLimit];
     };
     expect(memory({})).toEqual(['1536Mi', 'Memory', '768Mi']);
     expect(memory({ environment: 'Production' })).toEqual(['2Gi', 'Memory', '1280Mi']);

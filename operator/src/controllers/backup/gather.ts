@@ -1,5 +1,4 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
@@ -7,6 +6,7 @@ import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-oper
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { backupSelector } from '../../domain/backup/frame.ts';
@@ -29,22 +29,23 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {
   const { spec, metadata } = backup;
   const namespace = metadata.namespace!;
-  const own = <T>(type: ResourceType, wanted = ({ metadata }: KubeObject) => !metadata.deletionTimestamp): T[] =>
+  const own = <T extends QuorumNode | TesseraNode | HsmSigner>(
+    type: ResourceType<T>,
+    wanted = ({ metadata }: KubeObject) => !metadata.deletionTimestamp,
+  ): T[] =>
     deps.informers
-      .of<KubeObject>(type)
+      .of(type)
       .list(namespace)
-      .filter((each) => each.spec?.organization === spec.organization && wanted(each))
-      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)) as unknown as T[];
+      .filter((each) => each.spec.organization === spec.organization && wanted(each))
+      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const members = {
     backup,
-    nodes: own<QuorumNode>(QUORUMNODES),
-    leaving: own<QuorumNode>(QUORUMNODES, isLeaving),
-    tesseras: own<TesseraNode>(TESSERANODES),
-    signers: own<HsmSigner>(HSMSIGNERS),
+    nodes: own(QUORUMNODES),
+    leaving: own(QUORUMNODES, isLeaving),
+    tesseras: own(TESSERANODES),
+    signers: own(HSMSIGNERS),
   };
-  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: spec.consortiumRef.name }) as
-    | Consortium
-    | undefined;
+  const consortium = deps.informers.of(CONSORTIUMS).get({ name: spec.consortiumRef.name });
   const read = prepared
     ? await readObjects(deps, backup, wantedObjects({ ...members, consortium }, madeSince(deps, backup)))
     : { sources: [], missing: [] };
@@ -75,7 +76,7 @@ function isLeaving({ metadata }: KubeObject): boolean {
 function madeSince({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): MadeSince {
   const names = (type: ResourceType, wanted: (object: KubeObject) => boolean) =>
     informers
-      .of<KubeObject>(type)
+      .of(type)
       .list(metadata.namespace)
       .filter((object) => !object.metadata.deletionTimestamp && wanted(object))
       .map((object) => object.metadata.name)
@@ -95,7 +96,12 @@ async function readObjects(
   const sources: SourceObject[] = [];
   const missing: { what: 'source'; message: string }[] = [];
   for (const { content, kind, name, optional } of wanted) {
-    const found = await find(deps, kind === 'Secret' ? SECRETS : CONFIGMAPS, backup.metadata.namespace!, name);
+    const found = await find<Secret | ConfigMap>(
+      deps,
+      kind === 'Secret' ? SECRETS : CONFIGMAPS,
+      backup.metadata.namespace!,
+      name,
+    );
     if (found) sources.push({ content, kind, name, manifest: headOf(found, kind) });
     else if (!optional)
       missing.push({
@@ -107,7 +113,9 @@ async function readObjects(
 }
 
 /** Returns the object without its data, with the fields needed to recreate it. */
-function headOf({ metadata, type, immutable }: KubeObject, kind: 'Secret' | 'ConfigMap'): KubeObject {
+function headOf(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): SourceObject['manifest'] {
+  const { metadata, immutable } = object;
+  const type = 'type' in object ? object.type : undefined;
   const { name, namespace, labels: own, annotations } = metadata;
   // Consent to delete this object must not apply to its restored copy.
   const kept = Object.entries(annotations ?? {}).filter(
@@ -133,7 +141,12 @@ async function missingPlaces(
 ): Promise<BackupObservation['missing']> {
   const namespace = metadata.namespace!;
   const { volume, s3 } = spec.destination;
-  const checks: { what: 'destination' | 'source'; type: ResourceType; name: string; keys?: readonly string[] }[] = [
+  const checks: {
+    what: 'destination' | 'source';
+    type: ResourceType<PersistentVolumeClaim | Secret | ConfigMap>;
+    name: string;
+    keys?: readonly string[];
+  }[] = [
     ...(volume ? [{ what: 'destination' as const, type: PERSISTENTVOLUMECLAIMS, name: volume.claimName }] : []),
     ...(s3?.credentialsSecretRef
       ? [
@@ -153,7 +166,8 @@ async function missingPlaces(
   const missing: { what: 'destination' | 'source'; message: string }[] = [];
   for (const { what, type, name, keys = [] } of checks) {
     const found = await find(deps, type, namespace, name);
-    const lacking = keys.filter((key) => found?.data?.[key] === undefined);
+    const data = found && 'data' in found ? found.data : undefined;
+    const lacking = keys.filter((key) => data?.[key] === undefined);
     const place = what === 'destination' ? 'spec.destination' : 'spec.logs';
     if (!found)
       missing.push({
@@ -167,15 +181,13 @@ async function missingPlaces(
 }
 
 /** Reads an object from the cache, falling back to the API server because user-owned objects are not cached. */
-async function find(
+async function find<T extends KubeObject>(
   deps: GatherDeps,
-  type: ResourceType,
+  type: ResourceType<T>,
   namespace: string,
   name: string,
-): Promise<KubeObject | undefined> {
-  return (
-    deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? (await deps.client.get(type, { namespace, name }))
-  );
+): Promise<T | undefined> {
+  return deps.informers.of(type).get({ namespace, name }) ?? (await deps.client.get(type, { namespace, name }));
 }
 
 async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReading[]> {
@@ -184,8 +196,8 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
   const selector = Object.entries(backupSelector({ name }));
   const mine = ({ metadata }: KubeObject) =>
     selector.every(([key, value]) => metadata.labels?.[key] === value) && !metadata.deletionTimestamp;
-  const pods = deps.informers.of<KubeObject>(PODS).list(namespace).filter(mine);
-  const jobs = [...deps.informers.of<KubeObject>(JOBS).list(namespace)];
+  const pods = deps.informers.of(PODS).list(namespace).filter(mine);
+  const jobs = [...deps.informers.of(JOBS).list(namespace)];
   // A new Job may not be cached yet. Missing it would start a second backup, or restart the node during a copy.
   const running = backup.status?.running?.name;
   if (running !== undefined && !jobs.some(({ metadata }) => metadata.name === running)) {
@@ -207,8 +219,8 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
     .sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 }
 
-function jobReading(job: KubeObject, pod: KubeObject | undefined): JobReading {
-  const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+function jobReading(job: Job, pod: Pod | undefined): JobReading {
+  const conditions = job.status?.conditions ?? [];
   const has = (type: string) => conditions.find((condition) => condition.type === type && condition.status === 'True');
   const failed = has('Failed');
   const state = has('Complete') ? 'succeeded' : failed ? 'failed' : 'running';
@@ -233,27 +245,18 @@ function jobReading(job: KubeObject, pod: KubeObject | undefined): JobReading {
   };
 }
 
-function copyOf({ spec }: KubeObject, pod: KubeObject | undefined): JobReading['copy'] {
-  const containers = (spec?.template?.spec?.initContainers ?? []) as { name: string }[];
+function copyOf({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
+  const containers = spec.template.spec.initContainers ?? [];
   if (!containers.some(({ name }) => name === COPY_CONTAINER)) return undefined;
-  const statuses = (pod?.status?.initContainerStatuses ?? []) as {
-    name: string;
-    state?: { running?: object; terminated?: object };
-  }[];
+  const statuses = pod?.status?.initContainerStatuses ?? [];
   const state = statuses.find(({ name }) => name === COPY_CONTAINER)?.state;
   if (state?.terminated) return 'done';
   return state?.running ? 'running' : 'pending';
 }
 
-interface Ended {
-  readonly state?: {
-    readonly terminated?: { readonly message?: string; readonly exitCode: number; readonly reason?: string };
-  };
-}
-
 /** Reads the outcome from the containers' termination messages, or from the exit code of a killed container. */
-function lastWords(pod: KubeObject): Outcome | undefined {
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])] as Ended[];
+function lastWords(pod: Pod): Outcome | undefined {
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { state } of statuses) {
     const ended = state?.terminated;
     if (!ended) continue;

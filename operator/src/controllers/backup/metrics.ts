@@ -1,5 +1,4 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { Gauge, type Registry } from 'prom-client';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -30,7 +29,7 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
   };
   const seconds = (time: string | undefined) => (time === undefined ? undefined : Date.parse(time) / 1000);
   const isLost = ({ status }: QuorumBackup) =>
-    getCondition(status?.conditions as Condition[] | undefined, 'BackupsCurrent')?.reason === reasons.BackupLost;
+    getCondition(status?.conditions, 'BackupsCurrent')?.reason === reasons.BackupLost;
   define(
     'quorum_backup_last_success_timestamp_seconds',
     'Unix time of the last successful backup. If restore tests are enabled, only verified backups count. 0 if there is no such backup or it is missing from its destination.',

@@ -4,9 +4,9 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import type { ResourceRequirements, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { DestinationSeen } from '../../domain/backup/looks.ts';
-import type { ResourceRequirements } from '../../domain/workload/resources.ts';
 
 /** All inputs to the decisions about one QuorumBackup, as read by `gather`. */
 export interface BackupObservation {
@@ -32,7 +32,7 @@ export interface BackupObservation {
   readonly jobs: readonly JobReading[];
   /** Result of the last destination check. */
   readonly destination?: DestinationSeen | undefined;
-  readonly snapshot?: KubeObject | undefined;
+  readonly snapshot?: VolumeSnapshot | undefined;
   /** Result of the snapshot's restore test, as text for the backup's list of contents. */
   readonly snapshotShown?: string | undefined;
   /** Reason why the restore test could not open the snapshot. */
@@ -54,12 +54,18 @@ export interface ChainCopy {
   readonly resources?: ResourceRequirements | undefined;
 }
 
+/** The fields of a snapshot.storage.k8s.io/v1 VolumeSnapshot that the operator uses. */
+export interface VolumeSnapshot extends KubeObject {
+  spec: { volumeSnapshotClassName?: string; source: { persistentVolumeClaimName: string } };
+  status?: { readyToUse?: boolean; restoreSize?: string | number; error?: { message?: string } };
+}
+
 export interface SourceObject {
   readonly content: string;
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string;
   /** The object without data and server-set fields. */
-  readonly manifest: KubeObject;
+  readonly manifest: KubeObject & Pick<Secret, 'type' | 'immutable'>;
 }
 
 export interface JobReading {

@@ -1,12 +1,12 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
 import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '../../domain/backup/destination.ts';
 import { knownBackups } from '../../domain/backup/retention.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { databasePeers } from '../../domain/workload/database-pods.ts';
 import { type PolicyRule, podsHere } from '../../domain/workload/network-policy.ts';
-import type { ResourceRequirements } from '../../domain/workload/resources.ts';
 import { expectedOf } from './expected.ts';
 import type { BackupObservation, ChainCopy } from './observation.ts';
 import { hasDoor, wants } from './sources.ts';
@@ -235,7 +235,9 @@ function databaseVolumes({ metadata, spec: { database } }: TesseraNode, index: n
   if (database.clusterRef) {
     const { name, certificate } = database.clusterRef;
     // Mount only the certificate: the CA's Secret also holds its private key.
-    const ca = { secret: { secretName: `${name}-ca`, defaultMode: 0o440, items: [{ key: 'ca.crt', path: 'ca.crt' }] } };
+    const ca: PlannedVolume['source'] = {
+      secret: { secretName: `${name}-ca`, defaultMode: 0o440, items: [{ key: 'ca.crt', path: 'ca.crt' }] },
+    };
     return [
       { name: `database-ca-${index}`, mountPath: `${folder}/ca`, source: ca, proof: false, readOnly: true },
       secretVolume(`database-${index}`, certificate?.secretRef.name ?? `${name}-app`, `${folder}/credentials`),
@@ -243,7 +245,7 @@ function databaseVolumes({ metadata, spec: { database } }: TesseraNode, index: n
   }
   const { caConfigMapRef, passwordSecretRef, certificate } = database.postgres!;
   const secret = passwordSecretRef?.name ?? certificate?.secretRef?.name ?? objectNames.databaseTls(metadata.name);
-  const ca = { configMap: { name: caConfigMapRef?.name ?? objectNames.organizationCa } };
+  const ca: PlannedVolume['source'] = { configMap: { name: caConfigMapRef?.name ?? objectNames.organizationCa } };
   return [
     { name: `database-ca-${index}`, mountPath: `${folder}/ca`, source: ca, proof: false, readOnly: true },
     secretVolume(`database-${index}`, secret, `${folder}/credentials`),

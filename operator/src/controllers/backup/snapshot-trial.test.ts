@@ -1,7 +1,8 @@
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { trialName } from './build/snapshot-trial.ts';
-import type { BackupObservation } from './observation.ts';
+import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 import { judgeSnapshot, trySnapshot } from './snapshot-trial.ts';
 
 const HASH = `0x${'ab'.repeat(32)}`;
@@ -28,7 +29,7 @@ describe('the restore test result of a snapshot', () => {
 });
 
 describe('a snapshot that the storage driver cannot restore', () => {
-  const snapshot = { metadata: { name: 's', namespace: 'demo-alpha' } } as KubeObject;
+  const snapshot = partial<VolumeSnapshot>({ metadata: { name: 's', namespace: 'demo-alpha' } });
   const observation = {
     backup: {
       metadata: { name: 'nightly', namespace: 'demo-alpha' },

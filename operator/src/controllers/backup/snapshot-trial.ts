@@ -2,6 +2,7 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { frameOf } from '../../domain/backup/frame.ts';
@@ -14,7 +15,7 @@ import { withPodSettings } from '../../domain/workload/pod-settings.ts';
 import { snapshotTrialJob, TRIAL_COMPONENT, trialName } from './build/snapshot-trial.ts';
 import { chainClaim, sourceOf } from './cold-copy.ts';
 import type { Finding } from './decide.ts';
-import type { BackupObservation } from './observation.ts';
+import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 import { blockOf } from './snapshot.ts';
 import { type Failure, failureOf } from './status.ts';
 
@@ -44,14 +45,14 @@ export interface SnapshotTrial {
 export async function trySnapshot(
   deps: Deps,
   observation: BackupObservation,
-  snapshot: KubeObject,
+  snapshot: VolumeSnapshot,
   now: Date,
 ): Promise<SnapshotTrial> {
   const { backup, nodes } = observation;
   const { name, namespace } = snapshot.metadata;
   if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
   const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
-  const job = deps.informers.of<KubeObject>(JOBS).get({ namespace: namespace!, name: trialName(name) });
+  const job = deps.informers.of(JOBS).get({ namespace: namespace!, name: trialName(name) });
   const message = `The restore test is opening a volume restored from VolumeSnapshot ${name}.`;
   const finding: Finding = { kind: 'waiting', reason: reasons.SnapshotNotReady, message };
   if (!job) {
@@ -82,33 +83,28 @@ export async function trySnapshot(
   return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MOST_TOLD) };
 }
 
-async function planOf(deps: Deps, observation: BackupObservation, snapshot: KubeObject, node: QuorumNode) {
+async function planOf(deps: Deps, observation: BackupObservation, snapshot: VolumeSnapshot, node: QuorumNode) {
   const { name, namespace } = snapshot.metadata;
   const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace: namespace!, name: chainClaim(node) });
-  const storageClassName: string | undefined = claim?.spec?.storageClassName;
-  const size: unknown =
+  const storageClassName = claim?.spec?.storageClassName;
+  const size =
     snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
   const chain = sourceOf(observation, node, blockOf(snapshot));
   return { snapshot: name, chain, size: String(size ?? '1Gi'), storageClassName };
 }
 
-interface State {
-  readonly running?: object;
-  readonly terminated?: { readonly exitCode: number; readonly reason?: string; readonly message?: string };
-}
-
-function podOf({ informers }: Deps, job: KubeObject): KubeObject | undefined {
+function podOf({ informers }: Deps, job: Job): Pod | undefined {
   const isIts = ({ metadata }: KubeObject) => metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name;
-  return informers.of<KubeObject>(PODS).list(job.metadata.namespace).find(isIts);
+  return informers.of(PODS).list(job.metadata.namespace).find(isIts);
 }
 
-function stateOf(pod: KubeObject | undefined): State | undefined {
-  return (pod?.status?.containerStatuses as { state?: State }[] | undefined)?.[0]?.state;
+function stateOf(pod: Pod | undefined): ContainerStatus['state'] {
+  return pod?.status?.containerStatuses?.[0]?.state;
 }
 
 /** Returns why the restore test cannot finish, or undefined if it still can. */
-function stuck(job: KubeObject, pod: KubeObject | undefined, now: Date): string | undefined {
-  const conditions = (job.status?.conditions ?? []) as { type: string; status: string; message?: string }[];
+function stuck(job: Job, pod: Pod | undefined, now: Date): string | undefined {
+  const conditions = job.status?.conditions ?? [];
   const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
   if (failed) return failed.message ?? 'the restore test Job failed';
   const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
@@ -148,7 +144,7 @@ export function judgeSnapshot(
  */
 export async function removeTrials(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
   const { name, namespace } = backup.metadata;
-  for (const { metadata } of deps.informers.of<KubeObject>(JOBS).list(namespace)) {
+  for (const { metadata } of deps.informers.of(JOBS).list(namespace)) {
     const isTrial =
       metadata.labels?.[labels.component] === TRIAL_COMPONENT && metadata.labels[labels.instance] === name;
     if (!isTrial || metadata.deletionTimestamp || (except && metadata.name === trialName(except))) continue;

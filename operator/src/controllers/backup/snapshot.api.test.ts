@@ -1,8 +1,8 @@
-import type { QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   JOBS,
@@ -11,7 +11,7 @@ import {
   SECRETS,
   SERVICEACCOUNTS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -28,6 +28,7 @@ import { getCondition } from '../../runtime/conditions.ts';
 import { trialName } from './build/snapshot-trial.ts';
 import { quorumBackupController } from './controller.ts';
 import { backupName } from './decide.ts';
+import type { VolumeSnapshot } from './observation.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `vs${unique}`;
@@ -46,8 +47,8 @@ const wanted = () =>
     contents: ['Authority'],
     chainData: { nodeRef: { name: 'own' } },
   });
-const state = async () => (await client.get<KubeObject>(QUORUMBACKUPS, backup))?.status as QuorumBackupStatus;
-const snapshots = async () => (await client.list<KubeObject>(VOLUMESNAPSHOTS, { namespace })).items;
+const state = async () => (await client.get(QUORUMBACKUPS, backup))!.status!;
+const snapshots = async () => (await client.list(VOLUMESNAPSHOTS, { namespace })).items;
 const names = async () => (await snapshots()).map(({ metadata }) => metadata.name).sort();
 /** Waits for the snapshot of the next backup. */
 const awaited = (besides: readonly string[] = []) =>
@@ -59,26 +60,25 @@ const awaited = (besides: readonly string[] = []) =>
     'a snapshot for the next backup',
     30_000,
   );
-const jobNamed = (name: string) =>
-  eventually(() => client.get<KubeObject>(JOBS, { namespace, name }), `Job ${name}`, 30_000);
+const jobNamed = (name: string) => eventually(() => client.get(JOBS, { namespace, name }), `Job ${name}`, 30_000);
 const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
 /** Finishes the snapshot's restore test with this termination message. */
-async function tried({ metadata: { name } }: KubeObject, report = READ): Promise<KubeObject> {
+async function tried({ metadata: { name } }: KubeObject, report = READ): Promise<Job> {
   const trial = await jobNamed(trialName(name));
   await end(trial, report);
   return trial;
 }
 /** Passes the snapshot's restore test and waits for the backup Job. */
-async function jobOf(snapshot: KubeObject): Promise<KubeObject> {
+async function jobOf(snapshot: KubeObject): Promise<Job> {
   await tried(snapshot);
   return jobNamed(snapshot.metadata.name);
 }
 const ask = (request: string) =>
   client.patch(QUORUMBACKUPS, backup, { metadata: { annotations: { [REQUEST_ANNOTATION]: request } } });
-const claimOf = ({ spec }: KubeObject): string => spec.source.persistentVolumeClaimName;
+const claimOf = ({ spec }: VolumeSnapshot): string => spec.source.persistentVolumeClaimName;
 
 /** Completes the backup Job. `gone` names the snapshots of the backups that retention deleted. */
-async function succeed(job: KubeObject, gone: readonly string[] = []): Promise<void> {
+async function succeed(job: Job, gone: readonly string[] = []): Promise<void> {
   const { name } = job.metadata;
   const time = new Date().toISOString();
   const made = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
@@ -87,7 +87,7 @@ async function succeed(job: KubeObject, gone: readonly string[] = []): Promise<v
 }
 
 /** Stands in for the kubelet and the Job controller. */
-async function end(job: KubeObject, words: Outcome | string): Promise<void> {
+async function end(job: Job, words: Outcome | string): Promise<void> {
   const ok = typeof words === 'string' || words.ok;
   const message = typeof words === 'string' ? words : JSON.stringify(words);
   const { name } = job.metadata;
@@ -96,7 +96,7 @@ async function end(job: KubeObject, words: Outcome | string): Promise<void> {
   await client.create(PODS, {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, namespace, labels: { ...template.metadata.labels, 'batch.kubernetes.io/job-name': name } },
+    metadata: { name, namespace, labels: { ...template.metadata!.labels, 'batch.kubernetes.io/job-name': name } },
     spec: template.spec,
   });
   const terminated = { exitCode: ok ? 0 : 1, message };
@@ -142,7 +142,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited();
     expect(claimOf(snapshot)).toBe('data-own-0');
     await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
-    const told = async () => getCondition((await state()).conditions as Condition[], 'Ready')?.message;
+    const told = async () => getCondition((await state()).conditions, 'Ready')?.message;
     await eventually(async () => (await told())?.includes('no class for this driver'), 'the error is reported', 30_000);
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
   });
@@ -171,7 +171,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
       await client.create(VOLUMESNAPSHOTS, {
         ...before!,
         metadata: { namespace, name, labels, annotations },
-      } as KubeObject);
+      });
     }
     await client.create(QUORUMBACKUPS, wanted());
     const snapshot = await awaited([before!.metadata.name, ...copies]);
@@ -199,12 +199,12 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
     const trial = await tried(snapshot);
-    const [volume] = trial.spec.template.spec.volumes;
-    const { dataSource } = volume.ephemeral.volumeClaimTemplate.spec;
+    const [volume] = trial.spec.template.spec.volumes!;
+    const { dataSource } = volume!.ephemeral!.volumeClaimTemplate!.spec;
     expect(dataSource).toMatchObject({ kind: 'VolumeSnapshot', name: snapshot.metadata.name });
     const job = await jobNamed(snapshot.metadata.name);
-    const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
-    expect(JSON.parse(configuration?.data?.['config.json']).snapshot).toEqual({
+    const configuration = await client.get(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
+    expect(JSON.parse(configuration!.data!['config.json']!).snapshot).toEqual({
       name: snapshot.metadata.name,
       node: 'own',
       shown: 'ChainData (VolumeSnapshot, opened at block 1000)',
@@ -226,8 +226,8 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     // The container exits without a termination message.
     await tried(snapshot, '');
     const job = await jobNamed(snapshot.metadata.name);
-    const configuration = await client.get<KubeObject>(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
-    expect(JSON.parse(configuration?.data?.['config.json']).snapshot).toMatchObject({
+    const configuration = await client.get(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
+    expect(JSON.parse(configuration!.data!['config.json']!).snapshot).toMatchObject({
       shown: 'ChainData (VolumeSnapshot, not opened)',
       unopened: expect.stringMatching(/container.*code \d+/),
     });

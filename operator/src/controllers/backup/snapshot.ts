@@ -2,15 +2,15 @@ import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/a
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { chainClaim } from './cold-copy.ts';
 import { type Finding, nextBackupName } from './decide.ts';
-import type { BackupObservation } from './observation.ts';
+import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 
-const VOLUMESNAPSHOTS: ResourceType = {
+const VOLUMESNAPSHOTS: ResourceType<VolumeSnapshot> = {
   group: 'snapshot.storage.k8s.io',
   version: 'v1',
   plural: 'volumesnapshots',
@@ -33,16 +33,16 @@ export interface SnapshotTurn {
    */
   readonly awaited?: string | undefined;
   readonly finding?: Finding | undefined;
-  readonly ready?: KubeObject | undefined;
+  readonly ready?: VolumeSnapshot | undefined;
 }
 
 /** Lists the snapshots of QuorumBackups with this name. Returns undefined if the cluster has no VolumeSnapshot API. */
-async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promise<KubeObject[] | undefined> {
+async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promise<VolumeSnapshot[] | undefined> {
   const labelSelector = Object.entries(backupSelector(metadata))
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   try {
-    return (await client.list<KubeObject>(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, labelSelector })).items;
+    return (await client.list(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, labelSelector })).items;
   } catch (error) {
     if (error instanceof KubeApiError && error.isNotFound) return undefined;
     throw error;
@@ -85,7 +85,7 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
     return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is being created.`) };
   }
   if (found.status?.readyToUse === true) return { awaited, ready: found };
-  const error: unknown = found.status?.error?.message;
+  const error = found.status?.error?.message;
   return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is not ready${error ? `: ${error}` : ''}.`) };
 }
 
@@ -96,11 +96,11 @@ function unusedSnapshot({ backup, jobs }: BackupObservation): string | undefined
 }
 
 /** Returns a block that the node had before the snapshot was taken. */
-export function blockOf({ metadata }: KubeObject): number {
+export function blockOf({ metadata }: VolumeSnapshot): number {
   return Number(metadata.annotations?.[BLOCK_ANNOTATION] ?? 0);
 }
 
-function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): KubeObject {
+function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): VolumeSnapshot {
   const { volumeSnapshotClassName } = backup.spec.chainData!;
   return {
     apiVersion: 'snapshot.storage.k8s.io/v1',

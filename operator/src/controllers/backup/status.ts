@@ -1,6 +1,5 @@
 import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { withRetention } from '../../domain/backup/retention.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
 import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
@@ -188,7 +187,7 @@ export function status(
     tooOld(backup, good.time, now);
   const loss = lossOf(record, observation);
   const conditions = setCondition(
-    backup.status?.conditions as Condition[] | undefined,
+    backup.status?.conditions,
     {
       type: 'BackupsCurrent',
       status: good && !stale && !loss ? 'True' : 'False',

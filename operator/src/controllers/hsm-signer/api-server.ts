@@ -2,7 +2,6 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { ENDPOINTSLICES, SERVICES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ApiServerAddress } from './observation.ts';
 
 type Client = Pick<KubeClient, 'get' | 'send'>;
@@ -15,12 +14,12 @@ type Client = Pick<KubeClient, 'get' | 'send'>;
 export async function apiServerAddresses(client: Client): Promise<ApiServerAddress[]> {
   const key = { namespace: 'default', name: 'kubernetes' };
   const [slice, service, cilium] = await Promise.all([
-    client.get<KubeObject>(ENDPOINTSLICES, key),
-    client.get<KubeObject>(SERVICES, key),
+    client.get(ENDPOINTSLICES, key),
+    client.get(SERVICES, key),
     runsCilium(client),
   ]);
-  const endpoints = ((slice?.endpoints ?? []) as { addresses: string[] }[]).flatMap(({ addresses }) => addresses);
-  const ports = (slice?.ports ?? []) as { port: number }[];
+  const endpoints = (slice?.endpoints ?? []).flatMap(({ addresses }) => addresses);
+  const ports = (slice?.ports ?? []).map(({ port }) => ({ port: port! }));
   const on = (addresses: readonly string[], all: readonly { port: number }[]) =>
     addresses.flatMap((address) => all.map(({ port }) => ({ address, port })));
   return [

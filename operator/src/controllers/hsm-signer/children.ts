@@ -1,4 +1,5 @@
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Job, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   JOBS,
@@ -47,12 +48,17 @@ import { replacementConfig, wantedSerials } from './replacement.ts';
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
 /** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
-function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: NoInfer<T>) {
   return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
 }
 
-function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: string): KubeObject | null {
-  return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
+function cached<T extends KubeObject>(
+  deps: ChildDeps,
+  type: ResourceType<T>,
+  namespace: string,
+  name: string,
+): T | null {
+  return deps.informers.of(type).get({ namespace, name }) ?? null;
 }
 
 /** Applies the objects that do not depend on the token: the Services and the policies ConfigMap. */
@@ -128,7 +134,7 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
 }
 
 /** Deletes a Job and its pods. */
-export async function deleteJob(deps: ChildDeps, job: KubeObject): Promise<void> {
+export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
   const { name, namespace, uid } = job.metadata;
   await deps.client.delete(JOBS, { name, namespace: namespace! }, { uid: uid!, propagationPolicy: 'Background' });
 }
@@ -137,7 +143,7 @@ export async function deleteJob(deps: ChildDeps, job: KubeObject): Promise<void>
  * Deletes the token Job and its supporting objects. The Job goes last, because cleanup is retried only while it exists,
  * and the permission to write the token Secret must not be left behind.
  */
-export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: KubeObject): Promise<void> {
+export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: Job): Promise<void> {
   const { name, namespace } = observation.signer.metadata;
   const key: Key = { namespace: namespace!, name: objectNames.token(name) };
   await deps.client.delete(ROLEBINDINGS, key, {});
@@ -216,12 +222,15 @@ async function applyPostgres(deps: ChildDeps, observation: SignerObservation, fr
   await replaceOutdatedPod(deps, observation);
 }
 
-function postgresPlan({ signer, consortium, operator }: SignerObservation, live: KubeObject | undefined): PostgresPlan {
+function postgresPlan(
+  { signer, consortium, operator }: SignerObservation,
+  live: StatefulSet | undefined,
+): PostgresPlan {
   const provision = signer.spec.database.provision!;
   const image = provision.image ?? operator.defaultPostgresImage;
   if (!image) throw new Error(`HsmSigner ${signer.metadata.name} has no Postgres image`);
   // A StatefulSet's claim template is immutable. A larger size is requested on the PVC instead.
-  const size: unknown = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
+  const size = live?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
   const storage = { ...provision.storage, size: typeof size === 'string' ? size : String(provision.storage.size) };
   const regions = regionsOf(consortium, signer.spec.organization);
   return { image, storage, deletionPolicy: signer.spec.deletionPolicy, regions };

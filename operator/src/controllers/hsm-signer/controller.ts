@@ -1,6 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   DEPLOYMENTS,
@@ -13,7 +14,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
 import { DoorPolicyWatch } from './door-policies.ts';
@@ -25,7 +26,7 @@ export function hsmSignerController(deps: ControllerDeps): Controller {
   const doors = new DoorPolicyWatch(deps);
   return new Controller({
     name: 'hsmsigner',
-    primary: deps.informers.of<KubeObject>(HSMSIGNERS),
+    primary: deps.informers.of(HSMSIGNERS),
     concurrency: CONCURRENCY,
     log: deps.log,
     now: deps.now,
@@ -35,18 +36,18 @@ export function hsmSignerController(deps: ControllerDeps): Controller {
 }
 
 function watches(deps: ControllerDeps): Watch[] {
-  const signers = deps.informers.of<KubeObject>(HSMSIGNERS);
+  const signers = deps.informers.of(HSMSIGNERS);
   const all = (namespace: string | undefined, chosen: (signer: HsmSigner) => boolean): Key[] =>
-    (signers.list(namespace) as unknown as HsmSigner[]).filter(chosen).map(keyOf);
-  const children = [
+    signers.list(namespace).filter(chosen).map(keyOf);
+  const children: ResourceType[] = [
     ...[JOBS, SECRETS, STATEFULSETS, DEPLOYMENTS, PODS, SERVICES],
     ...[NETWORKPOLICIES, PODDISRUPTIONBUDGETS, PERSISTENTVOLUMECLAIMS],
   ];
   return [
-    ...children.map((type) => ({ informer: deps.informers.of<KubeObject>(type), keys: instanceKeys })),
+    ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
     {
-      informer: deps.informers.of<KubeObject>(CONFIGMAPS),
-      keys: (configMap: KubeObject) => {
+      informer: deps.informers.of(CONFIGMAPS),
+      keys: (configMap: ConfigMap) => {
         const { name, namespace } = configMap.metadata;
         // The Consortium controller creates this ConfigMap first, so it signals that the namespace is prepared.
         if (name === objectNames.organizationCa) return all(namespace, () => true);
@@ -56,11 +57,11 @@ function watches(deps: ControllerDeps): Watch[] {
     },
     {
       // Signers with their own Deployment call the gateways of their organization's nodes.
-      informer: deps.informers.of<KubeObject>(QUORUMNODES),
+      informer: deps.informers.of(QUORUMNODES),
       keys: (node: KubeObject) => all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
     },
     {
-      informer: deps.informers.of<KubeObject>(CONSORTIUMS),
+      informer: deps.informers.of(CONSORTIUMS),
       keys: (consortium: KubeObject) =>
         all(undefined, (signer) => signer.spec.consortiumRef.name === consortium.metadata.name),
     },

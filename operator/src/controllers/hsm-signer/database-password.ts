@@ -1,7 +1,8 @@
 /** Support for a signer that logs in to Postgres with a password. */
+
 import { randomBytes } from 'node:crypto';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { manifest } from '../../domain/workload/manifest.ts';
@@ -10,7 +11,7 @@ import type { SignerObservation } from './observation.ts';
 
 type PasswordReading = NonNullable<SignerObservation['databasePassword']>;
 
-export function readPassword(secret: KubeObject | undefined, key: string): PasswordReading {
+export function readPassword(secret: Secret | undefined, key: string): PasswordReading {
   if (!secret) return 'noSecret';
   return secretText(secret, key)?.trim() ? 'present' : 'noKey';
 }
@@ -36,7 +37,7 @@ export function databasePasswordGiven({ signer, databasePassword }: SignerObserv
  * a client certificate, its private key serves instead. The database password cannot, because the database
  * administrator may know it. Losing this Secret loses only the fingerprints.
  */
-export function fingerprintKeySecret(frame: SignerFrame): KubeObject {
+export function fingerprintKeySecret(frame: SignerFrame): Secret {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,4 +1,6 @@
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import {
   account,
@@ -253,7 +255,9 @@ describe('the HsmSigner status', () => {
     const terminated = { exitCode: 1, message: 'The volume holds data of PostgreSQL 15.\n' };
     const restarting = (state: object, restartCount = 1) => {
       const pod = readyPod(false);
-      pod.status.containerStatuses = [{ name: 'postgres', restartCount, state, lastState: { terminated } }];
+      pod.status!.containerStatuses = [
+        partial<ContainerStatus>({ name: 'postgres', restartCount, state, lastState: { terminated } }),
+      ];
       return verdictOf({ ...there, postgres: { pod } });
     };
     expect(restarting({ waiting: { reason: 'CrashLoopBackOff' } })).toMatchObject({

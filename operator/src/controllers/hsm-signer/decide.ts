@@ -5,6 +5,7 @@ import {
   LOGINS_NOT_SEPARATED,
   REPLACEMENT_REFUSED,
 } from '@quorum-operator/common/contracts/token-exit-codes.ts';
+import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName, tokenLabel } from '../../domain/gateway/token-names.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
@@ -430,21 +431,11 @@ const standsInJobsWay = new Set<Reason>([
   reasons.ApiServerUnknown,
 ]);
 
-function running(job: KubeJob): boolean {
+function running(job: Job): boolean {
   return !jobCondition(job, 'Complete') && !jobCondition(job, 'Failed');
 }
 
-interface JobCondition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly lastTransitionTime?: string;
-}
-
-type KubeJob = NonNullable<SignerObservation['job']>;
-
-function jobCondition(job: KubeJob | undefined, type: string): JobCondition | undefined {
-  const conditions = (job?.status?.conditions ?? []) as JobCondition[];
+function jobCondition(job: Job | undefined, type: string) {
+  const conditions = job?.status?.conditions ?? [];
   return conditions.find((condition) => condition.type === type && condition.status === 'True');
 }

@@ -1,6 +1,6 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { DoorWatch } from '../../domain/gateway-client/door-watch.ts';
 import { crashOf } from '../../domain/workload/crash.ts';
@@ -23,13 +23,11 @@ export class DoorPolicyWatch {
 
   /** @param hash hash of the policies in the spec */
   async read(namespace: string, signer: string, hash: string): Promise<DoorPolicies[]> {
-    const authority = this.#deps.informers
-      .of<KubeObject>(CONFIGMAPS)
-      .get({ namespace, name: objectNames.organizationCa });
-    const caBundle: unknown = authority?.data?.['ca.crt'];
+    const authority = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
+    const caBundle = authority?.data?.['ca.crt'];
     if (typeof caBundle !== 'string') return [];
     const pods = this.#deps.informers
-      .of<KubeObject>(PODS)
+      .of(PODS)
       .list(namespace)
       .filter(({ metadata }) => metadata.labels?.[labels.signer] === signer && !metadata.deletionTimestamp);
     const read = pods.map((pod) => this.#ask(namespace, signer, pod, caBundle, hash));
@@ -39,12 +37,12 @@ export class DoorPolicyWatch {
   async #ask(
     namespace: string,
     signer: string,
-    pod: KubeObject,
+    pod: Pod,
     caBundle: string,
     hash: string,
   ): Promise<DoorPolicies | undefined> {
     const { metadata, status } = pod;
-    const address: unknown = (status as { podIP?: unknown } | undefined)?.podIP;
+    const address = status?.podIP;
     if (typeof address !== 'string') return undefined;
     const isNode = metadata.labels?.[labels.component] === 'node';
     const instance = metadata.labels?.[labels.instance] ?? metadata.name;

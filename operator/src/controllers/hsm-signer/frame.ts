@@ -16,15 +16,14 @@ export interface SignerFrame {
 }
 
 export function frameOf(signer: HsmSigner): SignerFrame {
-  const owner = signer as unknown as KubeObject;
   return {
     name: signer.metadata.name,
     namespace: signer.metadata.namespace!,
     consortium: signer.spec.consortiumRef.name,
     organization: signer.spec.organization,
     environment: signer.spec.environment,
-    owner,
-    keyOwner: signer.spec.deletionPolicy === 'Delete' ? owner : undefined,
+    owner: signer,
+    keyOwner: signer.spec.deletionPolicy === 'Delete' ? signer : undefined,
   };
 }
 

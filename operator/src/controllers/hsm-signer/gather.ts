@@ -1,9 +1,9 @@
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -26,18 +26,18 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'
 /** Reads all inputs for a signer from the caches, and uncached Secrets from the API server. */
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
   const { name, namespace } = signer.metadata;
-  const cached = (type: ResourceType, child: string) =>
-    deps.informers.of<KubeObject>(type).get({ namespace: namespace!, name: child });
-  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: signer.spec.consortiumRef.name });
+  const cached = <T extends KubeObject>(type: ResourceType<T>, child: string) =>
+    deps.informers.of(type).get({ namespace: namespace!, name: child });
+  const consortium = deps.informers.of(CONSORTIUMS).get({ name: signer.spec.consortiumRef.name });
   const token = readToken(await secret(deps, namespace!, objectNames.token(name)), isSoftHsm(signer));
   const pin = readPins(await secret(deps, namespace!, pinSecretName(signer)));
   const prepared = cached(CONFIGMAPS, objectNames.organizationCa) !== undefined;
   const job = cached(JOBS, objectNames.token(name));
-  const pods = deps.informers.of<KubeObject>(PODS).list(namespace);
+  const pods = deps.informers.of(PODS).list(namespace);
   const password = signer.spec.database.postgres?.passwordSecretRef;
   return {
     signer,
-    consortium: consortium as Consortium | undefined,
+    consortium,
     operator: {
       namespace: deps.config.namespace,
       sidecarImage: deps.config.sidecarImage,
@@ -68,9 +68,9 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
  * Reads a Secret, falling back to the API server so that a lagging cache does not make a key appear lost or get
  * generated twice.
  */
-async function secret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
+async function secret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
   const key = { namespace, name };
-  return deps.informers.of<KubeObject>(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
+  return deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }
 
 async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<GivenCertificate | undefined> {
@@ -80,17 +80,17 @@ async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promi
     : givenCertificate(name, await secret(deps, metadata.namespace!, name), deps.now());
 }
 
-function readPins(found: KubeObject | undefined): PinReading {
+function readPins(found: Secret | undefined): PinReading {
   if (!found) return { kind: 'absent' };
   const missing = PIN_KEYS.filter((key) => !secretText(found, key)?.trim());
   return { kind: 'present', missing, version: found.metadata.resourceVersion ?? '' };
 }
 
 /** @param packed whether the Secret holds the token itself, as with SoftHSM */
-export function readToken(found: KubeObject | undefined, packed: boolean): TokenReading {
+export function readToken(found: Secret | undefined, packed: boolean): TokenReading {
   if (!found) return { kind: 'absent' };
   const text = secretText(found, 'token.json');
-  const archive: unknown = found.data?.['token.tar.gz'];
+  const archive = found.data?.['token.tar.gz'];
   if (text === undefined && archive === undefined) return { kind: 'empty' };
   if (text === undefined || (packed && (typeof archive !== 'string' || archive === ''))) {
     return {

@@ -9,6 +9,7 @@ import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts
 import { type TokenConfig, tokenConfigSchema } from '@quorum-operator/common/contracts/token-config.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Job, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   DEPLOYMENTS,
@@ -29,6 +30,7 @@ import { controllerReference } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { initToken } from '@quorum-operator/signer-sidecar/domain/token/init.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import pino from 'pino';
@@ -97,7 +99,7 @@ async function prepare(name: string): Promise<string> {
     metadata: { name: 'organization-ca', namespace, labels: own },
     data: { 'ca.crt': authority.certificatePem },
   });
-  await client.create(CONSORTIUMS, {
+  await client.create<UntypedObject>(CONSORTIUMS, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',
     metadata: { name },
@@ -113,7 +115,7 @@ async function prepare(name: string): Promise<string> {
 }
 
 function createSigner(consortium: string, spec: object = {}): Promise<KubeObject> {
-  return client.create(HSMSIGNERS, {
+  return client.create<UntypedObject>(HSMSIGNERS, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'HsmSigner',
     metadata: { name: 'alpha-signer', namespace: `${consortium}-alpha` },
@@ -128,11 +130,11 @@ function createSigner(consortium: string, spec: object = {}): Promise<KubeObject
 }
 
 async function signer(namespace: string): Promise<HsmSigner> {
-  return (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' })) as unknown as HsmSigner;
+  return (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' }))!;
 }
 
 async function condition(namespace: string, type: string): Promise<Condition | undefined> {
-  return ((await signer(namespace)).status?.conditions as Condition[] | undefined)?.find((each) => each.type === type);
+  return (await signer(namespace)).status?.conditions?.find((each) => each.type === type);
 }
 
 function settled(namespace: string, reason: string, type = 'Ready'): Promise<void> {
@@ -142,9 +144,10 @@ function settled(namespace: string, reason: string, type = 'Ready'): Promise<voi
   });
 }
 
-const get = (type: ResourceType, namespace: string, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string) =>
+  client.get(type, { namespace, name });
 
-function appears(type: ResourceType, namespace: string, name: string): Promise<KubeObject> {
+function appears<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string): Promise<T> {
   return vi.waitFor(
     async () => {
       const found = await get(type, namespace, name);
@@ -176,7 +179,7 @@ async function runJob(namespace: string): Promise<string> {
   };
   mkdirSync(join(home, 'softhsm'));
   const config: TokenConfig = {
-    ...(JSON.parse(given!.data['config.json']) as TokenConfig),
+    ...(JSON.parse(given!.data!['config.json']!) as TokenConfig),
     modulePath: SOFTHSM_MODULE,
     softhsm: { directory: join(home, 'softhsm'), securityOfficerPinFile: file('so', secretText(pins, 'so-pin')!) },
     pins: {
@@ -228,11 +231,11 @@ async function runDatabase(namespace: string): Promise<void> {
   await client.create(PODS, {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, namespace, labels: statefulSet.spec.template.metadata.labels },
+    metadata: { name, namespace, labels: statefulSet.spec.template.metadata!.labels! },
     // Pod Security is enforced, so creating the pod also checks that the template complies.
     spec: {
       ...spec,
-      volumes: [...spec.volumes, { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }],
+      volumes: [...spec.volumes!, { name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }],
     },
   });
   const ready = { type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' };
@@ -255,7 +258,7 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   const watching = (async () => {
     for await (const { object } of client.watch(HSMSIGNERS, options)) {
       const { accounts = [], conditions = [] } = (object as unknown as HsmSigner).status ?? {};
-      const ready = (conditions as Condition[]).find(({ type }) => type === 'Ready');
+      const ready = conditions.find(({ type }) => type === 'Ready');
       seen.push({ accounts: accounts.length, reason: ready?.reason });
     }
   })().catch((error: unknown) => {
@@ -294,11 +297,11 @@ it("creates the token with a least-privilege Job, removes the Job's RBAC, and be
   expect(admitted.status, admitted.text).toBe(201);
   expect((await get(SERVICES, namespace, 'alpha-signer'))?.spec.selector).toEqual({ [labels.signer]: 'alpha-signer' });
   const pins = await get(SECRETS, namespace, 'alpha-signer-pin');
-  expect(new Set(Object.values(pins!.data)).size).toBe(3);
+  expect(new Set(Object.values(pins!.data!)).size).toBe(3);
   const policy = await get(NETWORKPOLICIES, namespace, 'alpha-signer-token');
-  expect(policy!.spec.egress.length).toBeGreaterThan(0);
-  for (const { to, ports } of policy!.spec.egress) {
-    expect(to[0].ipBlock.cidr).toMatch(/\/(32|128)$/);
+  expect(policy!.spec.egress!.length).toBeGreaterThan(0);
+  for (const { to, ports } of policy!.spec.egress!) {
+    expect(to![0]!.ipBlock!.cidr).toMatch(/\/(32|128)$/);
     expect(ports).toHaveLength(1);
   }
 
@@ -334,7 +337,7 @@ it("creates the token with a least-privilege Job, removes the Job's RBAC, and be
   expect(await mayRead(`${secrets}/alpha-signer-token`)).toBe(403);
   await vi.waitFor(async () => {
     for (const type of [JOBS, ROLES, ROLEBINDINGS, SERVICEACCOUNTS, NETWORKPOLICIES, CONFIGMAPS]) {
-      const found = await get(type, namespace, 'alpha-signer-token');
+      const found = await get<KubeObject>(type, namespace, 'alpha-signer-token');
       expect(found?.metadata.deletionTimestamp ?? found, type.plural).toSatisfy(
         (left) => left === undefined || typeof left === 'string',
       );
@@ -440,9 +443,9 @@ it("gives the Job a vendor module's files and HSM egress, and does not retry a r
   const { spec } = job.spec.template;
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'dry', namespace }, spec };
   expect((await api.create(pod, { query: { dryRun: 'All' } })).status).toBe(201);
-  expect(spec.volumes.map(({ name }: { name: string }) => name)).toEqual(expect.arrayContaining(['hsm-config']));
+  expect(spec.volumes!.map(({ name }) => name)).toEqual(expect.arrayContaining(['hsm-config']));
   expect(JSON.stringify(spec)).not.toContain('softhsm');
-  expect(spec.containers[0].env).toEqual([
+  expect(spec.containers[0]!.env).toEqual([
     { name: 'VENDOR_CONFIG', value: '/etc/quorum/hsm-config/cloudhsm-pkcs11.cfg' },
   ]);
   const policy = await get(NETWORKPOLICIES, namespace, 'alpha-signer-token');
@@ -524,7 +527,7 @@ it('moves from a token with a blank serial to a declared replacement, and record
   await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { token: { replacements: declared } } });
   await settled(namespace, 'ReplacementPending');
   await appears(JOBS, namespace, 'alpha-signer-token');
-  const config = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-token'))!.data['config.json']);
+  const config = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-token'))!.data!['config.json']!);
   expect(tokenConfigSchema.parse(config)).toMatchObject({
     account: { serial: '#2/b' },
     replacement: { earlierSerials: [''] },
@@ -601,8 +604,8 @@ it('converges when the signer is created before its Consortium and its PIN Secre
     data: secretData({ 'so-pin': '11111111', 'service-pin': '22222222', 'account-pin': '33333333' }),
   });
   const job = await appears(JOBS, namespace, 'alpha-signer-token');
-  const pin = job.spec.template.spec.volumes.find((volume: { name: string }) => volume.name === 'pin');
-  expect(pin.secret.secretName).toBe('pins');
+  const pin = job.spec.template.spec.volumes!.find((volume) => volume.name === 'pin');
+  expect(pin!.secret!.secretName).toBe('pins');
   expect(await get(SECRETS, namespace, 'alpha-signer-pin')).toBeUndefined();
 });
 
@@ -651,7 +654,7 @@ it('reports a token Job that cannot pull, and replaces it when spec.pod names a 
     [STATEFULSETS, 'alpha-signer-postgres'],
   ] as const) {
     await expect
-      .poll(async () => (await get(type, namespace, name))?.spec.template, patience)
+      .poll(async () => (await get<Job | StatefulSet>(type, namespace, name))?.spec.template, patience)
       .toMatchObject({ metadata: { labels: { team: 'ledger' } }, spec: pod });
   }
   const certificate = new X509Certificate(
@@ -681,7 +684,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { metadata: { annotations: { look: 'again' } } });
   const deployment = await appears(DEPLOYMENTS, namespace, 'alpha-signer');
   expect(deployment.spec.replicas).toBe(2);
-  const { labels: podLabels } = deployment.spec.template.metadata;
+  const { labels: podLabels } = deployment.spec.template.metadata!;
   expect((await get(SERVICES, namespace, 'alpha-signer'))?.spec.selector).toEqual({ [labels.signer]: 'alpha-signer' });
   expect(podLabels).toMatchObject({ [labels.signer]: 'alpha-signer', [labels.component]: 'signer' });
   const pod = {
@@ -698,7 +701,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   await appears(NETWORKPOLICIES, namespace, 'alpha-signer');
   await settled(namespace, 'SignersStarting');
 
-  await client.create(QUORUMNODES, {
+  await client.create<UntypedObject>(QUORUMNODES, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'QuorumNode',
     metadata: { name: 'alpha-member', namespace },
@@ -712,7 +715,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   });
   await vi.waitFor(
     async () => {
-      const doors = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-doors'))!.data['doors.json']);
+      const doors = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-doors'))!.data!['doors.json']!);
       expect(doors.doors).toEqual([
         { name: 'alpha-member', url: `https://alpha-member.${namespace}.svc:8443`, tessera: 'alpha-tessera' },
       ]);

@@ -1,6 +1,7 @@
 import { dnsFailure } from '@quorum-operator/common/contracts/dns.ts';
 import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { account, job, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
 import { doorConfig } from '../../domain/gateway/config.ts';
@@ -96,10 +97,10 @@ describe("the token Job's refusal of an imported key", () => {
   const refusal = `${IMPORTED_KEY_REFUSED}spec.keys[1].imported.address is ${OWNER}, but the token has no such key.`;
   const keys = [generated, imported('owner', OWNER)];
   const pod = (finishedAt: string, message?: string, uid = 'uid-of-job') =>
-    ({
+    partial<Pod>({
       metadata: { ownerReferences: [{ uid }] },
       status: { containerStatuses: [{ state: { terminated: { finishedAt, message } } }] },
-    }) as unknown as KubeObject;
+    });
 
   it("is read from the Job's last terminated pod", () => {
     const [early, late] = ['2026-01-01T00:00:01Z', '2026-01-01T00:00:02Z'];

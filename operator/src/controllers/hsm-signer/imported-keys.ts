@@ -1,6 +1,6 @@
 import { generatedInToken } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { lastTerminationMessage } from '../../domain/workload/stuck-job.ts';
 import type { SignerObservation } from './observation.ts';
 
@@ -37,7 +37,7 @@ function sameAddress(one: string | undefined, other: string): boolean {
 }
 
 /** Returns why the token Job's last terminated pod refused an imported key, or undefined if it did not. */
-export function importRefusal(job: KubeObject, pods: readonly KubeObject[]): string | undefined {
+export function importRefusal(job: Job, pods: readonly Pod[]): string | undefined {
   const message = lastTerminationMessage(job, pods);
   return message.startsWith(IMPORTED_KEY_REFUSED) ? message : undefined;
 }

@@ -2,7 +2,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
 import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Deployment, Job, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
@@ -44,7 +44,7 @@ export interface SignerObservation {
   readonly token: TokenReading;
   /** API server addresses. Read only while the token Job is needed. */
   readonly apiServer: readonly ApiServerAddress[];
-  readonly job?: KubeObject | undefined;
+  readonly job?: Job | undefined;
   /** Reason why the Job's pod cannot start. */
   readonly jobTrouble?: string | undefined;
   /** Message set if the Job's last pod failed because DNS did not respond. */
@@ -55,9 +55,7 @@ export interface SignerObservation {
   readonly importRefusal?: string | undefined;
   /** Termination message of the Job's last pod. */
   readonly jobMessage?: string | undefined;
-  readonly postgres?:
-    | { readonly statefulSet?: KubeObject | undefined; readonly pod?: KubeObject | undefined }
-    | undefined;
+  readonly postgres?: { readonly statefulSet?: StatefulSet | undefined; readonly pod?: Pod | undefined } | undefined;
   /** Set only with placement Deployment. */
   readonly pods?: DeploymentReading | undefined;
   /** The signing gateways' reports on their policies. Read last, after the policies ConfigMap is applied. */
@@ -110,10 +108,10 @@ export interface DeploymentReading {
   /** Gateways of the organization's nodes. */
   readonly doors: readonly OtherDoor[];
   readonly directory?: MemberDirectory | undefined;
-  readonly deployment?: KubeObject | undefined;
+  readonly deployment?: Deployment | undefined;
   /** Whether the Deployment was just changed, so that its status is stale. */
   readonly changing?: boolean;
-  readonly pods: readonly KubeObject[];
+  readonly pods: readonly Pod[];
 }
 
 export interface ApiServerAddress {

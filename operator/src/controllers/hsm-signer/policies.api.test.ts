@@ -1,4 +1,3 @@
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -7,6 +6,7 @@ import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
@@ -58,7 +58,7 @@ beforeAll(async () => {
     metadata: { name: 'organization-ca', namespace, labels: own },
     data: { 'ca.crt': 'for doors that are played' },
   });
-  await client.create(CONSORTIUMS, {
+  await client.create<UntypedObject>(CONSORTIUMS, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',
     metadata: { name: consortium },
@@ -70,7 +70,7 @@ beforeAll(async () => {
       organizations: [{ name: 'alpha' }],
     },
   });
-  await client.create(HSMSIGNERS, {
+  await client.create<UntypedObject>(HSMSIGNERS, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'HsmSigner',
     metadata: { name: 'alpha-signer', namespace },
@@ -104,7 +104,7 @@ async function pod(node: string): Promise<void> {
   await client.patch(PODS, key, { status: { podIP: '192.0.2.1', phase: 'Running' } }, { subresource: 'status' });
 }
 
-const signer = async () => (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' })) as unknown as HsmSigner;
+const signer = async () => (await client.get(HSMSIGNERS, { namespace, name: 'alpha-signer' }))!;
 const declare = (policies: object[]) =>
   client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { policies } });
 const delivered = async () =>
@@ -112,7 +112,7 @@ const delivered = async () =>
 const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 30_000, interval: 100 });
 
 async function condition(): Promise<Condition | undefined> {
-  const conditions = (await signer()).status?.conditions as Condition[] | undefined;
+  const conditions = (await signer()).status?.conditions;
   return conditions?.find(({ type }) => type === 'PoliciesLoaded');
 }
 

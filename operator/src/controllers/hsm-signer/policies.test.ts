@@ -13,14 +13,14 @@ const other = policiesHash([]);
 test('the ConfigMap holds the policies with defaults, in the format that the gateway reads', () => {
   const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec);
   expect(metadata.name).toBe('alpha-signer-policies');
-  expect(parsePolicies(data['policies.json'])).toEqual(declared.spec.policies);
-  expect(policiesHash(parsePolicies(data['policies.json']))).toBe(hash);
+  expect(parsePolicies(data!['policies.json']!)).toEqual(declared.spec.policies);
+  expect(policiesHash(parsePolicies(data!['policies.json']!))).toBe(hash);
 });
 
 test('the ConfigMap lists the active and the retired accounts beside the policies', () => {
   const rotated = signer({ keys: [{ name: 'default', retired: true }, { name: 'second' }] });
   const { data } = policiesConfigMap(frameOf(rotated), rotated.spec);
-  expect(parseAccounts(data['accounts.json'])).toEqual({ active: ['second'], retired: ['default'] });
+  expect(parseAccounts(data!['accounts.json']!)).toEqual({ active: ['second'], retired: ['default'] });
 });
 
 test('the operator rejects a time zone that does not exist', () => {

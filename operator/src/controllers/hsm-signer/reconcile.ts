@@ -1,6 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
-import type { Condition, Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Key } from '@quorum-operator/common/kube/types.ts';
 import { policiesHash } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { AuthorityMissingError, type EnsuredCertificate } from '../../domain/pki/certificate.ts';
@@ -30,7 +30,7 @@ const ASK_DOORS_SECONDS = { other: 3, same: 30 } as const;
 
 /** Reconciles one HsmSigner: gathers, decides, applies and writes the status. */
 export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: DoorPolicyWatch): Promise<Outcome> {
-  const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
+  const signer = deps.informers.of(HSMSIGNERS).get(key);
   // The garbage collector deletes the children. PINs, token and volume are kept unless `deletionPolicy` is Delete.
   if (!signer || signer.metadata.deletionTimestamp) return { kind: 'done' };
   const rejections = new Rejections(deps, HSMSIGNERS, signer);
@@ -155,17 +155,16 @@ async function tell(
   step: TokenStep,
 ): Promise<void> {
   const { signer } = observation;
-  const before = getCondition(signer.status?.conditions as Condition[] | undefined, 'Ready');
+  const before = getCondition(signer.status?.conditions, 'Ready');
   const next = status(observation, findings, step, deps.now());
   const result = verdict(observation, findings, step);
   const shown = await deps.rejections.report(next, result);
   const reason = result.reason ?? reasons.Usable;
-  const object = signer as unknown as KubeObject;
   for (const event of [...tokenEvents(signer, next), ...custodyEvents(signer.status, next)])
-    deps.events.event(object, event);
+    deps.events.event(signer, event);
   if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
     const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
-    deps.events.event(object, { type, reason, message: result.message });
+    deps.events.event(signer, { type, reason, message: result.message });
   }
 }
 

@@ -156,7 +156,7 @@ describe('a service PIN that can sign for the accounts of a new signer', () => {
   function refused(generation: string, more: Partial<SignerObservation> = {}) {
     const failed = job('Failed', undefined, 'PodFailurePolicy');
     failed.metadata.annotations![GENERATION_ANNOTATION] = generation;
-    failed.status.conditions[0].message =
+    failed.status!.conditions![0]!.message =
       'Container token-init for pod a/b failed with exit code 65 matching FailJob rule at index 0';
     return reconciled({}, undefined, { token: { kind: 'empty' }, job: failed, ...more });
   }

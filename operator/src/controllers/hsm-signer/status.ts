@@ -1,7 +1,7 @@
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
 import { DATABASE } from '../../domain/gateway/signer.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
@@ -96,7 +96,7 @@ export function status(
   const generation = signer.metadata.generation ?? 0;
   const previous = signer.status;
   const result = verdict(observation, findings, step);
-  let conditions = (previous?.conditions ?? []) as Condition[];
+  let conditions: Condition[] = previous?.conditions ?? [];
   const policies = observation.doors && policyStatus(signer, observation.doors);
   const keyBackup = keyBackupCondition(signer, observation.token);
   if (keyBackup.length === 0 && observation.token.kind === 'made')
@@ -155,8 +155,7 @@ function certificateCondition(observation: SignerObservation, now: Date): Domain
   const known = signer.status?.certificates;
   const given = givenOf(observation);
   if (!certificates && !problem && !known && !given) return [];
-  const owner = signer as unknown as KubeObject;
-  return [certificatesValid({ owner, now, certificates, known, given, problem })];
+  return [certificatesValid({ owner: signer, now, certificates, known, given, problem })];
 }
 
 function givenOf({ givenCertificate }: SignerObservation): GivenCertificate[] | undefined {

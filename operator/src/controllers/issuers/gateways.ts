@@ -1,6 +1,8 @@
 /** Queries which issuers a resource's gateways have loaded, and triggers a refresh of outdated gateways. */
+
 import { GROUP, labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
@@ -16,7 +18,7 @@ const ISSUERS_ANNOTATION = `${GROUP}/issuers`;
 const REPEAT_MS = 3_000;
 
 export interface Gateway {
-  readonly pod: KubeObject;
+  readonly pod: Pod;
   /** Undefined if the gateway did not respond. */
   readonly status: IssuersStatus | undefined;
 }
@@ -37,11 +39,11 @@ export function askGateways(
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
     .filter(({ metadata }) => metadata.labels?.[labels.component] === component && !metadata.deletionTimestamp)
     .filter(({ status }) => status?.podIP && status.phase !== 'Failed')
-    .filter(({ spec }) => spec.volumes?.some((volume: { name: string }) => volume.name === issuersMount.name));
+    .filter(({ spec }) => spec.volumes?.some((volume) => volume.name === issuersMount.name));
   return Promise.all(
     pods.map(async (pod) => {
       try {
-        return { pod, status: await doors.issuers({ ...target, address: pod.status.podIP }) };
+        return { pod, status: await doors.issuers({ ...target, address: pod.status!.podIP! }) };
       } catch (error) {
         if (!(error instanceof DoorError)) throw error;
         return { pod, status: undefined };
@@ -56,7 +58,7 @@ export function askGateways(
  */
 export async function refreshMount(
   { client, now }: Pick<ControllerDeps, 'client' | 'now'>,
-  pod: KubeObject,
+  pod: Pod,
   version: string,
   log: Logger,
 ): Promise<void> {

@@ -3,7 +3,6 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { issuersVersion } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { Counter } from 'prom-client';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -56,8 +55,7 @@ export class IssuersReconciler {
     if (!isMember || !(await followNamespace(this.#deps, namespace)))
       return { kind: 'requeue', afterSeconds: AGAIN.soon };
 
-    const owner = resource as unknown as KubeObject;
-    const gateways = await askGateways(this.#deps, owner, component);
+    const gateways = await askGateways(this.#deps, resource, component);
     const wanted = new Set(gateways.flatMap(({ status }) => status?.wanted ?? []));
     const read = await Promise.all(
       issuers.map(async (declared) => ({
@@ -69,9 +67,9 @@ export class IssuersReconciler {
     const stored = storedIssuers(live);
     const next = nextIssuers(read, stored);
     const child = { program, component, instance: name, consortium: consortiumRef.name, organization };
-    const secret = issuersSecret(owner, childLabels(child), next);
+    const secret = issuersSecret(resource, childLabels(child), next);
     const { changed } = await applier.apply(SECRETS, secret, live ?? null);
-    if (changed) for (const note of fetchEvents(stored, next)) events.event(owner, note);
+    if (changed) for (const note of fetchEvents(stored, next)) events.event(resource, note);
 
     const version = issuersVersion(secretText(secret, ISSUERS_KEY)!);
     const behind = gateways.filter(({ status }) => status && status.version !== version);

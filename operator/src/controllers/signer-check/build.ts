@@ -1,4 +1,5 @@
 /** Builds the manifests for one signer check. */
+
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { GROUP, labels, objectNames, uids } from '@quorum-operator/common/base/names.ts';
 import {
@@ -10,7 +11,15 @@ import {
   type TokenRole,
 } from '@quorum-operator/common/contracts/signer-check.ts';
 import { finalSerial } from '@quorum-operator/common/contracts/token-file.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type {
+  ConfigMap,
+  Job,
+  NetworkPolicy,
+  PodSpec,
+  Secret,
+  Volume,
+  VolumeMount,
+} from '@quorum-operator/common/kube/manifests.ts';
 import { type ModulePlan, moduleFile, moduleMounts, moduleVolumes } from '../../domain/gateway/module.ts';
 import { moduleContainers } from '../../domain/gateway/module-containers.ts';
 import { pinSecretName, serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
@@ -43,18 +52,8 @@ function checkLabels({ metadata, spec }: HsmSigner): Record<string, string> {
   });
 }
 
-function child(
-  signer: HsmSigner,
-  apiVersion: string,
-  kind: string,
-  name: string,
-  body: Record<string, unknown>,
-): KubeObject {
-  const owner = signer as unknown as KubeObject;
-  return manifest(
-    { apiVersion, kind, name, namespace: signer.metadata.namespace!, labels: checkLabels(signer), owner },
-    body,
-  );
+function head<Kind extends string>(signer: HsmSigner, apiVersion: string, kind: Kind, name: string) {
+  return { apiVersion, kind, name, namespace: signer.metadata.namespace!, labels: checkLabels(signer), owner: signer };
 }
 
 /** @param pins trimmed PINs, empty if missing from the Secret */
@@ -101,21 +100,21 @@ export function checkConfig(
  * Builds the Secret that records rejected PINs. It also holds the Job's configuration, which contains the salt and
  * fingerprints.
  */
-export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): KubeObject {
+export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): Secret {
   const data = base64Values({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
-  return child(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name), { type: 'Opaque', data });
+  return manifest(head(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name)), { type: 'Opaque', data });
 }
 
-export function reportConfigMap(signer: HsmSigner, request: string, report: CheckReport): KubeObject {
+export function reportConfigMap(signer: HsmSigner, request: string, report: CheckReport): ConfigMap {
   const data = { request, report: JSON.stringify(report, null, 2) };
-  return child(signer, 'v1', 'ConfigMap', checkNames.report(signer.metadata.name), { data });
+  return manifest(head(signer, 'v1', 'ConfigMap', checkNames.report(signer.metadata.name)), { data });
 }
 
 /** Allows the Job egress only to the HSM, not even to the API server. */
-export function checkNetworkPolicy(signer: HsmSigner, module: ModulePlan): KubeObject {
+export function checkNetworkPolicy(signer: HsmSigner, module: ModulePlan): NetworkPolicy {
   const { name } = signer.metadata;
   const spec = policySpec({ [labels.instance]: name, [labels.component]: COMPONENT }, [], module.egress);
-  return child(signer, 'networking.k8s.io/v1', 'NetworkPolicy', checkNames.report(name), { spec });
+  return manifest(head(signer, 'networking.k8s.io/v1', 'NetworkPolicy', checkNames.report(name)), { spec });
 }
 
 export interface CheckPlan {
@@ -131,7 +130,7 @@ export interface CheckPlan {
 }
 
 /** Builds the check Job. It is never retried, because a retry would be another login attempt. */
-export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
+export function checkJob(signer: HsmSigner, plan: CheckPlan): Job {
   const { name, namespace } = signer.metadata;
   const { environment } = signer.spec;
   const storage = volumes(signer, plan);
@@ -143,14 +142,16 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
     environment,
     mounts: [
       ...moduleMounts(plan.module),
-      ...storage.map(([mountPath, { name: volume, emptyDir }]) => ({
-        name: volume as string,
-        mountPath,
-        readOnly: !emptyDir,
-      })),
+      ...storage.map(
+        ([mountPath, { name: volume, emptyDir }]): VolumeMount => ({
+          name: volume,
+          mountPath,
+          readOnly: !emptyDir,
+        }),
+      ),
     ],
   });
-  const pod = {
+  const pod: PodSpec = {
     ...podDefaults(uids.sidecar),
     shareProcessNamespace: false,
     restartPolicy: 'Never',
@@ -181,10 +182,7 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): KubeObject {
 }
 
 /** Returns the Job's volumes with their mount paths. Only the PINs that may be tried are mounted. */
-function volumes(
-  signer: HsmSigner,
-  { config, module }: CheckPlan,
-): [mountPath: string, volume: Record<string, unknown>][] {
+function volumes(signer: HsmSigner, { config, module }: CheckPlan): [mountPath: string, volume: Volume][] {
   const { name } = signer.metadata;
   const pins = TOKEN_ROLES.filter((role) => config[role].pin.kind === 'granted').map((role) => `${role}-pin`);
   const all: ReturnType<typeof volumes> = [
@@ -193,7 +191,7 @@ function volumes(
   ];
   if (pins.length > 0) all.push([PIN_DIRECTORY, secret('pin', pinSecretName(signer), pins)]);
   if (module.softhsm) {
-    const token = { secretName: objectNames.token(name), defaultMode: SECRET_MODE, optional: true };
+    const token: Volume['secret'] = { secretName: objectNames.token(name), defaultMode: SECRET_MODE, optional: true };
     all.push([paths.token, { name: 'token', secret: token }]);
     all.push([paths.softhsm, { name: 'softhsm', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }]);
   }

@@ -10,11 +10,11 @@ import { reconcileCheck } from './reconcile.ts';
 export function signerCheckController(deps: ControllerDeps): Controller {
   return new Controller({
     name: 'signercheck',
-    primary: deps.informers.of<KubeObject>(HSMSIGNERS),
+    primary: deps.informers.of(HSMSIGNERS),
     log: deps.log,
     now: deps.now,
     reconcile: (key) => reconcileCheck(deps, key),
-    watches: [{ informer: deps.informers.of<KubeObject>(CONFIGMAPS), keys: requestedSigner }],
+    watches: [{ informer: deps.informers.of(CONFIGMAPS), keys: requestedSigner }],
   });
 }
 

@@ -1,57 +1,64 @@
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { type CheckProgress, checkFingerprint } from '@quorum-operator/common/contracts/signer-check.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { endingOf, reportOf } from './decide.ts';
 import { afterRun, grantPin } from './pin-memory.ts';
 
 const NOW = new Date('2026-01-01T00:10:00Z');
-const object = (status: object, ageSeconds = 0): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'Any',
-  metadata: { name: 'any', creationTimestamp: new Date(NOW.getTime() - ageSeconds * 1000).toISOString() },
-  status,
+const metadataAged = (seconds: number) => ({
+  name: 'any',
+  creationTimestamp: new Date(NOW.getTime() - seconds * 1000).toISOString(),
 });
-const ended = (terminated: object): KubeObject => object({ containerStatuses: [{ state: { terminated } }] });
-const waiting = (name: string, reason: string): KubeObject =>
-  object({ initContainerStatuses: [{ name, state: { waiting: { reason } } }] });
+const jobWith = (status: Job['status'], ageSeconds = 0) => partial<Job>({ metadata: metadataAged(ageSeconds), status });
+const podWith = (status: object) => partial<Pod>({ metadata: metadataAged(0), status });
+const ended = (terminated: object): Pod => podWith({ containerStatuses: [{ state: { terminated } }] });
+const waiting = (name: string, reason: string): Pod =>
+  podWith({ initContainerStatuses: [{ name, state: { waiting: { reason } } }] });
 const progress: CheckProgress = { complete: false, pins: { account: 'untried', service: 'accepted' }, findings: [] };
 const failed = { conditions: [{ type: 'Failed', status: 'True', message: 'Job was active too long' }] };
 
 describe('the outcome of a signer check', () => {
   it.each([
     ['the Job is gone', undefined, undefined, 'unknown', /deleted/],
-    ['the pod is gone', object(failed), undefined, 'unknown', /active too long/],
+    ['the pod is gone', jobWith(failed), undefined, 'unknown', /active too long/],
     [
       'the container was killed after writing a report',
-      object({}),
+      jobWith({}),
       ended({ reason: 'OOMKilled', message: JSON.stringify(progress) }),
       'accepted',
       /OOMKilled/,
     ],
     [
       'the container was killed while writing its report',
-      object({}),
+      jobWith({}),
       ended({ reason: 'Error', message: '{"comp' }),
       'unknown',
       /interrupted/,
     ],
     [
       'copying the module failed',
-      object(failed),
-      object({ initContainerStatuses: [{ state: { terminated: { exitCode: 1, message: 'cp: no libx.so' } } }] }),
+      jobWith(failed),
+      podWith({ initContainerStatuses: [{ state: { terminated: { exitCode: 1, message: 'cp: no libx.so' } } }] }),
       'untried',
       /libx.so.*spec.module.libraries/,
     ],
     [
       'the image cannot be pulled',
-      object({}, 100),
+      jobWith({}, 100),
       waiting('hsm-module', 'ImagePullBackOff'),
       'untried',
       /imagePullSecrets.*"stop":true/,
     ],
-    ['the daemon crashes', object({}, 100), waiting('hsm-daemon', 'CrashLoopBackOff'), 'untried', /spec.module.daemon/],
+    [
+      'the daemon crashes',
+      jobWith({}, 100),
+      waiting('hsm-daemon', 'CrashLoopBackOff'),
+      'untried',
+      /spec.module.daemon/,
+    ],
   ])('is a failure when %s', (_, job, pod, service, text) => {
     const ending = endingOf(job, pod, NOW);
     expect(ending?.pins.service).toBe(service);
@@ -60,10 +67,10 @@ describe('the outcome of a signer check', () => {
   });
 
   it.each([
-    ['no pod yet', object({}, 5), undefined],
-    ['a first failed pull', object({}, 20), waiting('hsm-module', 'ErrImagePull')],
-    ['a slow image pull', object({}, 200), waiting('hsm-module', 'PodInitializing')],
-    ['a running check', object({}, 400), object({ containerStatuses: [{ state: { running: {} } }] })],
+    ['no pod yet', jobWith({}, 5), undefined],
+    ['a first failed pull', jobWith({}, 20), waiting('hsm-module', 'ErrImagePull')],
+    ['a slow image pull', jobWith({}, 200), waiting('hsm-module', 'PodInitializing')],
+    ['a running check', jobWith({}, 400), podWith({ containerStatuses: [{ state: { running: {} } }] })],
   ])('is still open with %s', (_, job, pod) => expect(endingOf(job, pod, NOW)).toBeUndefined());
 });
 

@@ -1,4 +1,5 @@
 /** Reads the result of a check from its Job and pod. */
+
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSM_DAEMON } from '@quorum-operator/common/base/names.ts';
 import {
@@ -9,7 +10,7 @@ import {
   checkProgressSchema,
   type PinOutcome,
 } from '@quorum-operator/common/contracts/signer-check.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { podTrouble } from '../../domain/workload/pod.ts';
 
 /** An image pull or an autoscaler may recover within this time. */
@@ -22,11 +23,7 @@ export interface Ending {
   readonly stop?: true;
 }
 
-interface Terminated {
-  readonly exitCode?: number;
-  readonly reason?: string;
-  readonly message?: string;
-}
+type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
 /** @param pins `untried` only if the check container certainly never ran */
 export function podFailure(pins: PinOutcome, message: string, advice: string): Ending {
@@ -34,12 +31,12 @@ export function podFailure(pins: PinOutcome, message: string, advice: string): E
 }
 
 /** @returns the check's result, or undefined while it runs */
-export function endingOf(job: KubeObject | undefined, pod: KubeObject | undefined, now: Date): Ending | undefined {
+export function endingOf(job: Job | undefined, pod: Pod | undefined, now: Date): Ending | undefined {
   const again = 'Run the check again.';
   if (!job) return podFailure('unknown', 'The Job was deleted before its report was read.', again);
   const state = pod?.status?.containerStatuses?.[0]?.state;
   if (state?.terminated && state.terminated.reason !== 'ContainerStatusUnknown') return reported(state.terminated);
-  const copy: Terminated | undefined = pod?.status?.initContainerStatuses?.[0]?.state?.terminated;
+  const copy = pod?.status?.initContainerStatuses?.[0]?.state?.terminated;
   if (copy?.exitCode) {
     return podFailure(
       'untried',
@@ -47,15 +44,13 @@ export function endingOf(job: KubeObject | undefined, pod: KubeObject | undefine
       'spec.module.path and each of spec.module.libraries must be a file in the image that uid 10003 can read, with a unique file name. The image must contain /bin/cp.',
     );
   }
-  const failed = (job.status?.conditions as Condition[] | undefined)?.find(
-    ({ type, status }) => type === 'Failed' && status === 'True',
-  );
+  const failed = job.status?.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True');
   if (failed) return podFailure('unknown', `The Job failed without a report: ${failed.message}.`, again);
   const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp ?? '')) / 1000;
   return pod && !state?.running ? stuck(pod, age) : undefined;
 }
 
-function stuck(pod: KubeObject, ageSeconds: number): Ending | undefined {
+function stuck(pod: Pod, ageSeconds: number): Ending | undefined {
   const trouble = podTrouble(pod);
   // A volume that cannot be mounted shows only in events, and looks like a slow image pull.
   if (ageSeconds < (trouble ? PATIENCE_SECONDS : 3 * PATIENCE_SECONDS)) return undefined;

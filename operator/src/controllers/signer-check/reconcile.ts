@@ -4,6 +4,7 @@ import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { type CheckFinding, checkNames, TOKEN_ROLES } from '@quorum-operator/common/contracts/signer-check.ts';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { ConfigMap, Job, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -32,17 +33,18 @@ interface Check {
   readonly deps: ControllerDeps;
   readonly signer: HsmSigner;
   /** Reads from the API server. A stale cached PIN memory would allow another attempt. */
-  read(type: ResourceType, name: string): Promise<KubeObject | undefined>;
+  read<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T | undefined>;
 }
 
 /** Handles the latest check request for a signer. One check runs at a time. */
 export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Outcome> {
-  const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
-  const cached = (type: ResourceType, name: string) => deps.informers.of<KubeObject>(type).get({ ...key, name });
-  const request: string | undefined = cached(CONFIGMAPS, checkNames.request(key.name))?.data?.request?.slice(0, 64);
+  const signer = deps.informers.of(HSMSIGNERS).get(key);
+  const cached = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+    deps.informers.of(type).get({ ...key, name });
+  const request = cached(CONFIGMAPS, checkNames.request(key.name))?.data?.request?.slice(0, 64);
   if (!signer || signer.metadata.deletionTimestamp || !request) return DONE;
-  const answered = (report: KubeObject | undefined): boolean => report?.data?.request === request;
-  const running = (secret: KubeObject | undefined): boolean => memoryOf(secret).run !== undefined;
+  const answered = (report: ConfigMap | undefined): boolean => report?.data?.request === request;
+  const running = (secret: Secret | undefined): boolean => memoryOf(secret).run !== undefined;
   if (
     answered(cached(CONFIGMAPS, checkNames.report(key.name))) &&
     !running(cached(SECRETS, checkNames.memory(key.name)))
@@ -62,7 +64,7 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
   return AGAIN;
 }
 
-function memoryOf(secret: KubeObject | undefined): PinMemory {
+function memoryOf(secret: Secret | undefined): PinMemory {
   const stored = secretText(secret, MEMORY_KEY);
   return stored ? (JSON.parse(stored) as PinMemory) : { salt: randomBytes(32).toString('hex'), spent: [] };
 }
@@ -124,7 +126,7 @@ async function missingInput({ deps, signer, read }: Check): Promise<Ending | und
     [SECRETS, 'secretRef'],
   ] as const) {
     const name = config?.[field]?.name;
-    if (name && !(await read(type, name))) {
+    if (name && !(await read<KubeObject>(type, name))) {
       const advice = `Create it, or correct spec.module.config.${field}.`;
       return podFailure('untried', `${type.kind} ${name} does not exist.`, advice);
     }
@@ -132,7 +134,7 @@ async function missingInput({ deps, signer, read }: Check): Promise<Ending | und
   return undefined;
 }
 
-async function follow(check: Check, memory: PinMemory, run: CheckRun, found: KubeObject | undefined): Promise<void> {
+async function follow(check: Check, memory: PinMemory, run: CheckRun, found: Job | undefined): Promise<void> {
   const { deps } = check;
   const job = found?.metadata.annotations?.[REQUEST_ANNOTATION] === run.request ? found : undefined;
   const pod = job && (await podOf(deps, job));
@@ -145,7 +147,7 @@ async function follow(check: Check, memory: PinMemory, run: CheckRun, found: Kub
   await finish(check, memory, run, ending);
 }
 
-async function podOf({ client }: ControllerDeps, { metadata }: KubeObject): Promise<KubeObject | undefined> {
+async function podOf({ client }: ControllerDeps, { metadata }: Job): Promise<Pod | undefined> {
   const labelSelector = `batch.kubernetes.io/controller-uid=${metadata.uid}`;
   const { items } = await client.list(PODS, { namespace: metadata.namespace!, labelSelector });
   return items.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
@@ -169,6 +171,6 @@ async function publish({ deps, signer }: Check, request: string, findings: reado
   await deps.applier.apply(CONFIGMAPS, reportConfigMap(signer, request, reportOf(signer, findings, deps.now())));
 }
 
-async function deleteJob({ client }: ControllerDeps, job: KubeObject): Promise<void> {
+async function deleteJob({ client }: ControllerDeps, job: Job): Promise<void> {
   await client.delete(JOBS, keyOf(job), { uid: job.metadata.uid!, propagationPolicy: 'Background' });
 }

@@ -1,5 +1,5 @@
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { containersOf, isServing, isUnchangedForLong } from '../../domain/tessera/pod-state.ts';
 import { podIsReady } from '../../domain/workload/pod.ts';
 import type { TesseraObservation } from './observation.ts';
@@ -10,11 +10,11 @@ import type { TesseraObservation } from './observation.ts';
  */
 export type Baseline = NonNullable<TesseraNodeStatus['baseline']>;
 
-function imagesOf(pod: KubeObject): string[] {
+function imagesOf(pod: Pod): string[] {
   return [...new Set(containersOf(pod.spec).map(({ image }) => image))].sort();
 }
 
-function runs(pod: KubeObject, images: readonly string[]): boolean {
+function runs(pod: Pod, images: readonly string[]): boolean {
   return imagesOf(pod).join(' ') === images.join(' ');
 }
 
@@ -45,6 +45,6 @@ export function nextBaseline({
 }
 
 /** Whether a Tessera was down before its image change and still is. Waiting for such a Tessera protects nothing. */
-export function isStillDown(baseline: Baseline | undefined, pods: readonly KubeObject[]): boolean {
+export function isStillDown(baseline: Baseline | undefined, pods: readonly Pod[]): boolean {
   return baseline?.healthy === false && !pods.some(isServing) && pods.some((pod) => !runs(pod, baseline.images));
 }

@@ -1,4 +1,6 @@
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { pod, statefulSet } from '../../../test/quorum-node/testing.ts';
 import { keyReading, observe, PUBLIC_KEY, postgresReading, tesseraNode } from '../../../test/tessera-node/testing.ts';
@@ -220,9 +222,9 @@ it('VersionSupported reports the unsupported version when replicas differ', () =
 it('the termination message of the keys container appears in KeysAvailable and Ready', () => {
   const { status: state, ...rest } = pod({ ready: false });
   const terminated = { exitCode: 1, message: 'KeyRefused: alpha-signer refuses key default' };
-  const initContainerStatuses = [
+  const initContainerStatuses = partial<ContainerStatus[]>([
     { name: 'keys', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated } },
-  ];
+  ]);
   const all = told({ pods: [{ ...rest, status: { ...state, initContainerStatuses } }], companions: undefined });
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
   for (const type of ['KeysAvailable', 'Ready'])
@@ -248,14 +250,14 @@ describe('the conditions when Tessera exits at startup', () => {
 
   function ending(message: string, change: Partial<TesseraObservation> = {}, how: object = {}, ready = false) {
     const { status: state, ...rest } = pod({ ready });
-    const containerStatuses = [
+    const containerStatuses = partial<ContainerStatus[]>([
       {
         name: 'tessera',
         ready,
         ...(ready ? {} : { state: { waiting: { reason: 'CrashLoopBackOff' } } }),
         lastState: { terminated: { exitCode: 2, message, ...how } },
       },
-    ];
+    ]);
     return told({ pods: [{ ...rest, status: { ...state, containerStatuses } }], companions: undefined, ...change });
   }
 
@@ -374,9 +376,9 @@ it.each([
   ],
 ])('container %s in a crash loop is reported while it runs briefly: %j', (name, terminated, expected) => {
   const { status: state, ...rest } = pod({ ready: false });
-  const containerStatuses = [
+  const containerStatuses = partial<ContainerStatus[]>([
     { name, ready: false, restartCount: 3, state: { running: {} }, lastState: { terminated } },
-  ];
+  ]);
   const companions = [{ at: now, error: 'connect ECONNREFUSED' }];
   const all = told({ pods: [{ ...rest, status: { ...state, containerStatuses } }], companions });
   expect(condition(all, 'Ready')).toMatchObject({

@@ -83,12 +83,7 @@ export function keysAvailable(observation: TesseraObservation): Told {
 /** Returns the termination message of a failed `keys` container. It names files and gateways, never key material. */
 function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
   for (const { metadata, status } of pods) {
-    const containers = (status?.initContainerStatuses ?? []) as {
-      name: string;
-      state?: { terminated?: Ended };
-      lastState?: { terminated?: Ended };
-      ready?: boolean;
-    }[];
+    const containers = status?.initContainerStatuses ?? [];
     const keys = containers.find(({ name }) => name === 'keys');
     if (!keys || keys.ready) continue;
     const ended = [keys.state?.terminated, keys.lastState?.terminated].find((one) => one && one.exitCode !== 0);
@@ -96,11 +91,6 @@ function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
       return `Pod ${metadata.name} cannot load its keys: ${ended.message?.trim() || `exit code ${ended.exitCode}`}`;
   }
   return undefined;
-}
-
-interface Ended {
-  readonly exitCode: number;
-  readonly message?: string;
 }
 
 /**

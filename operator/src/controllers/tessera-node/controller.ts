@@ -1,6 +1,6 @@
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames, segmentNamespace } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   NETWORKPOLICIES,
@@ -12,7 +12,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
+import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { onCordonedMachine } from '../../domain/rollout/machines.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
@@ -27,10 +27,10 @@ const CONCURRENCY = 4;
  * @param paired record of planned Tessera and geth stops, shared with the QuorumNode controller
  */
 export function tesseraNodeController(deps: ControllerDeps, paired = new PairedStops(deps)): Controller {
-  const tesseras = deps.informers.of<KubeObject>(TESSERANODES);
+  const tesseras = deps.informers.of(TESSERANODES);
   tesseras.addIndexer(BY_CONSORTIUM, (tessera) => [tessera.spec.consortiumRef.name]);
   const reconciler = new TesseraNodeReconciler(deps, paired);
-  const children = [
+  const children: ResourceType[] = [
     STATEFULSETS,
     PODS,
     SERVICES,
@@ -51,14 +51,15 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
       { informer: deps.informers.of(NODES), keys: onCordonedMachine(deps.informers, instanceKeys) },
       {
         informer: deps.informers.of(CONFIGMAPS),
-        keys: (configMap: KubeObject) =>
+        keys: (configMap: ConfigMap) =>
           isShared(configMap) ? tesseras.list(configMap.metadata.namespace).map(keyOf) : [],
       },
       {
         // A signer's status has the sealing key.
         informer: deps.informers.of(HSMSIGNERS),
         keys: (signer: KubeObject) =>
-          (tesseras.list() as unknown as TesseraNode[])
+          tesseras
+            .list()
             .filter(({ metadata }) => places(signer.metadata.namespace!).includes(metadata.namespace!))
             .filter(({ spec }) => spec.keys.some(({ hsmSealed }) => hsmSealed?.signerRef.name === signer.metadata.name))
             .map(keyOf),

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, pod, statefulSet } from '../../../test/quorum-node/testing.ts';
 import {
@@ -335,9 +336,9 @@ it('a key that differs from the recorded one is reported on every reconcile', ()
 });
 
 /** Returns the pod with its conditions' last transition set `minutes` ago. */
-function since(minutes: number, of: KubeObject): KubeObject {
+function since(minutes: number, of: Pod): Pod {
   const lastTransitionTime = new Date(NOW.getTime() - minutes * 60_000).toISOString();
-  const conditions = of.status?.conditions.map((condition: object) => ({ ...condition, lastTransitionTime }));
+  const conditions = of.status?.conditions?.map((condition) => ({ ...condition, lastTransitionTime }));
   return { ...of, status: { ...of.status, conditions } };
 }
 
@@ -381,9 +382,9 @@ describe('the restart of a Tessera', () => {
 
 describe('an image on another Tessera', () => {
   const NEW = 'tessera:2';
-  const running = (image: string, state: object = { ready: true }, ready = !('state' in state)): KubeObject => {
+  const running = (image: string, state: object = { ready: true }, ready = !('state' in state)): Pod => {
     const of = since(10, pod({ ready }));
-    const containerStatuses = [{ name: 'tessera', image, ...state }];
+    const containerStatuses = [partial<ContainerStatus>({ name: 'tessera', image, ...state })];
     return {
       ...of,
       spec: { initContainers: [{ name: 'companion', image: 'sidecar:1' }], containers: [{ name: 'tessera', image }] },
@@ -391,7 +392,7 @@ describe('an image on another Tessera', () => {
     };
   };
   const waiting = (reason: string) => ({ ready: false, state: { waiting: { reason } } });
-  const other = (name: string, one: KubeObject, databaseLost = false) => ({ name, pods: [one], databaseLost });
+  const other = (name: string, one: Pod, databaseLost = false) => ({ name, pods: [one], databaseLost });
   const bravo = (state: object, databaseLost = false) => other('bravo-tessera', running(NEW, state), databaseLost);
   const charlie = other('charlie-tessera', running(NEW));
 
@@ -418,7 +419,7 @@ describe('an image on another Tessera', () => {
     const change = (from: string, to: string, ready = true) => {
       const { metadata, spec, status: seen } = running(from, { ready }, ready);
       const held = { ...metadata, labels: { 'controller-revision-hash': 'one' } };
-      const set = { ...statefulSet('two'), spec: { template: { spec: running(to).spec } } };
+      const set = partial<StatefulSet>({ ...statefulSet('two'), spec: { template: { spec: running(to).spec } } });
       const observation = observe({
         statefulSet: set,
         pods: [{ apiVersion: 'v1', kind: 'Pod', metadata: held, spec, status: seen }],
@@ -442,7 +443,7 @@ describe('the rollout decision', () => {
     const { metadata, ...rest } = pod(change);
     return { ...rest, metadata: { ...metadata, name: 'alpha-validator-1', uid: 'uid-twin' } };
   };
-  const two = { ...statefulSet('two'), spec: { replicas: 2 } };
+  const two = partial<StatefulSet>({ ...statefulSet('two'), spec: { replicas: 2 } });
   const old = pod({ revision: 'one' });
   const outdated = { statefulSet: statefulSet('two'), pods: [old] };
   it.each([
@@ -488,8 +489,8 @@ describe('the rollout decision', () => {
     const template = say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-2');
     const of = (running: ReturnType<typeof say>) => {
       const { metadata, ...rest } = old;
-      const held = { ...rest, spec: running.spec, metadata: { ...metadata, ...running.metadata } };
-      const set = { ...statefulSet('two'), spec: { template } };
+      const held = partial<Pod>({ ...rest, spec: running.spec, metadata: { ...metadata, ...running.metadata } });
+      const set = partial<StatefulSet>({ ...statefulSet('two'), spec: { template } });
       const decision = rollout(observe({ statefulSet: set, pods: [held] }), undefined);
       return decision.kind === 'restart' ? decision.why : decision.kind;
     };

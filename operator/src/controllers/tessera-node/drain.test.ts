@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, statefulSet } from '../../../test/quorum-node/testing.ts';
 import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
@@ -12,7 +13,7 @@ import { turnIsOver } from './rollout.ts';
 
 type State = 'ready' | 'starting' | 'pending';
 
-function pod(name: string, state: State, nodeName?: string, since: Date = NOW): KubeObject {
+function pod(name: string, state: State, nodeName?: string, since: Date = NOW): Pod {
   const condition =
     state === 'pending'
       ? { type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }
@@ -34,7 +35,10 @@ describe('a pod on a cordoned Kubernetes node', () => {
   const tessera = tesseraNode({ replicas: 2, database: { postgres } });
   const surging = withSurge(statefulSet('two'), NOW);
   const badImage = {
-    statefulSet: { ...statefulSet('two'), spec: { template: { spec: { containers: [{ image: 'tessera:2' }] } } } },
+    statefulSet: partial<StatefulSet>({
+      ...statefulSet('two'),
+      spec: { template: { spec: { containers: [{ image: 'tessera:2' }] } } },
+    }),
     failedImages: new Map([['tessera:2', 'b']]),
   };
   const observed = (change: Partial<TesseraObservation>) =>
@@ -79,7 +83,7 @@ function cordonedCluster(names: readonly string[]) {
       return [name, { tessera, pods: [pod(`${name}-0`, 'ready', 'cordoned')], cordoned: true }];
     }),
   );
-  const open = (): string[] => names.filter((name) => all.get(name)!.budget?.spec.maxUnavailable > 0);
+  const open = (): string[] => names.filter((name) => Number(all.get(name)!.budget?.spec.maxUnavailable) > 0);
 
   function tick(change: Partial<TesseraObservation> = {}): void {
     now = new Date(now.getTime() + TURN_POLL_SECONDS * 1000);

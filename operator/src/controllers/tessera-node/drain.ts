@@ -19,7 +19,7 @@ export type Drain =
 
 export function drain(observation: TesseraObservation): Drain {
   const { tessera, statefulSet, pods, cordoned, restartingElsewhere, pendingElsewhere, now } = observation;
-  const pod = pods.find((one) => isServing(one) && cordoned?.includes(one.spec?.nodeName));
+  const pod = pods.find((one) => isServing(one) && cordoned?.includes(one.spec?.nodeName ?? ''));
   if (!pod) return { kind: 'none' };
   const subject = `Kubernetes node ${pod.spec.nodeName} is cordoned or being removed, and pod ${pod.metadata.name}`;
   const held = (why: string): Drain => ({ kind: 'held', message: `${subject} cannot be evicted ${why}` });

@@ -1,5 +1,6 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { type Condition, type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, PodDisruptionBudget, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import { isRestarting, isServing, isStranded, isUnschedulable } from '../../domain/tessera/pod-state.ts';
 import { podRevision } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -11,9 +12,9 @@ import { isSurging } from './rollout.ts';
 /** A TesseraNode of the consortium with its cached children. */
 export interface Workload {
   readonly tessera: TesseraNode;
-  readonly statefulSet?: KubeObject | undefined;
-  readonly budget?: KubeObject | undefined;
-  readonly pods: readonly KubeObject[];
+  readonly statefulSet?: StatefulSet | undefined;
+  readonly budget?: PodDisruptionBudget | undefined;
+  readonly pods: readonly Pod[];
   /** Whether one of its pods is on a cordoned Kubernetes node. */
   readonly cordoned: boolean;
 }
@@ -25,7 +26,7 @@ export interface Workload {
  */
 export function elsewhere(
   others: readonly Workload[],
-  ownPods: readonly KubeObject[],
+  ownPods: readonly Pod[],
   now: Date,
   nodesRunning?: (image: string) => number,
 ): Elsewhere {
@@ -41,7 +42,8 @@ export function elsewhere(
     restartingElsewhere: restarting?.tessera.metadata.name,
     pendingElsewhere: pending && keyString(keyOf(pending.tessera)),
     evictableElsewhere: others.some(
-      ({ tessera, budget, cordoned }) => cordoned && tessera.spec.replicas === 1 && budget?.spec?.maxUnavailable > 0,
+      ({ tessera, budget, cordoned }) =>
+        cordoned && tessera.spec.replicas === 1 && Number(budget?.spec.maxUnavailable) > 0,
     ),
     outdatedElsewhere: others.some(
       ({ pods, statefulSet }) => statefulSet && pods.some((pod) => podRevision(statefulSet, pod) === 'outdated'),
@@ -51,8 +53,7 @@ export function elsewhere(
 }
 
 function evidenceOf({ tessera, pods }: Workload): OtherManager {
-  const isFalse = (type: string): boolean =>
-    getCondition(tessera.status?.conditions as Condition[] | undefined, type)?.status === 'False';
+  const isFalse = (type: string): boolean => getCondition(tessera.status?.conditions, type)?.status === 'False';
   return {
     name: keyString(keyOf(tessera)),
     pods,

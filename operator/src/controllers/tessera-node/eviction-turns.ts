@@ -1,4 +1,5 @@
-import { type KubeObject, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
+import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { RolloutLock } from '../../domain/workload/rollout-lock.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { surgeSince } from './build/stateful-set.ts';
@@ -45,7 +46,7 @@ export class EvictionTurns {
   }
 
   /** Advances the TesseraNode's turn. @returns the PodDisruptionBudget to apply */
-  budget(observation: TesseraObservation): KubeObject {
+  budget(observation: TesseraObservation): PodDisruptionBudget {
     const { tessera, statefulSet } = observation;
     const id = keyString(keyOf(tessera));
     const turn = this.#turns.get(id);

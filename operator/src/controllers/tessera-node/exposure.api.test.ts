@@ -8,9 +8,10 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -35,21 +36,21 @@ const remote = { cidrs: ['198.51.100.0/24'], tesseraUrls: ['https://198.51.100.4
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, object: string, namespace = alpha) =>
-  client.get<KubeObject>(type, { namespace, name: object });
+const get = <T extends KubeObject>(type: ResourceType<T>, object: string, namespace = alpha) =>
+  client.get(type, { namespace, name: object });
 const expose = (exposure: object | null) =>
   client.patch(TESSERANODES, { namespace: alpha, name }, { spec: { exposure } });
 const url = (expected: RegExp) =>
   eventually(async () => {
-    const found = (await get(TESSERANODES, name))?.status?.url as string | undefined;
+    const found = (await get(TESSERANODES, name))?.status?.url;
     return found !== undefined && expected.test(found) ? found : undefined;
   }, `status.url matches ${expected}`);
 const templateOf = async (namespace: string) => (await get(STATEFULSETS, name, namespace))?.spec.template.spec;
 
 /** Reads a Tessera's own URL and its peers from its configuration Secret. */
 async function configOf(namespace: string): Promise<{ own: string; peers: string[] } | undefined> {
-  const volumes: { name: string; secret: { secretName: string } }[] = (await templateOf(namespace))?.volumes ?? [];
-  const secret = volumes.find((volume) => volume.name === 'config')?.secret.secretName;
+  const volumes = (await templateOf(namespace))?.volumes ?? [];
+  const secret = volumes.find((volume) => volume.name === 'config')?.secret?.secretName;
   const text = secret && secretText(await get(SECRETS, secret, namespace), 'config.json');
   if (!text) return undefined;
   const { serverConfigs, peer } = JSON.parse(text);
@@ -92,7 +93,10 @@ beforeAll(async () => {
   }
   const { spec, ...rest } = testConsortium(consortium);
   const echo = { name: 'echo', hosted: false, remote };
-  await client.create(CONSORTIUMS, { ...rest, spec: { ...spec, organizations: [...spec.organizations, echo] } });
+  await client.create<UntypedObject>(CONSORTIUMS, {
+    ...rest,
+    spec: { ...spec, organizations: [...spec.organizations, echo] },
+  });
 });
 
 afterAll(async () => {
@@ -104,7 +108,7 @@ describe('a Tessera exposed outside the cluster', () => {
   it("waits for its load balancer's address without blocking other Tesseras", async () => {
     await client.create(TESSERANODES, manager('alpha', { type: 'LoadBalancer' }));
     const condition = await eventually(async () => {
-      const found = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
+      const found = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the TesseraNode reports ExposurePending');
     expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
@@ -122,13 +126,13 @@ describe('a Tessera exposed outside the cluster', () => {
     const key = { namespace: alpha, name: service };
     await client.patch(SERVICES, key, { status: { loadBalancer } }, { subresource: 'status' });
     await isUsed(await url(/^https:\/\/203\.0\.113\.9:9000\/$/));
-    expect((await templateOf(bravo)).hostAliases).toBeUndefined();
+    expect((await templateOf(bravo))!.hostAliases).toBeUndefined();
   });
 
   it("admits only the remote members' address ranges", async () => {
     const { ingress } = (await get(NETWORKPOLICIES, name))!.spec;
-    const rule = ingress.find(({ ports }: { ports: { port: number }[] }) => ports[0]!.port === 9000);
-    expect(rule.from.slice(1)).toEqual([{ ipBlock: { cidr: '198.51.100.0/24' } }]);
+    const rule = ingress!.find(({ ports }) => ports![0]!.port === 9000);
+    expect(rule!.from!.slice(1)).toEqual([{ ipBlock: { cidr: '198.51.100.0/24' } }]);
     const closed = JSON.stringify((await get(NETWORKPOLICIES, name, bravo))!.spec.ingress);
     expect(closed).not.toContain('ipBlock');
   });
@@ -140,12 +144,12 @@ describe('a Tessera exposed outside the cluster', () => {
     const port = Number(new URL(found).port);
     const { clusterIP, ports } = await eventually(async () => {
       const { spec } = (await get(SERVICES, service))!;
-      return spec.ports[0].port === port ? spec : undefined;
+      return spec.ports![0]!.port === port ? spec : undefined;
     }, 'the Service has the port of the URL');
     expect(ports).toMatchObject([{ port, nodePort: port, targetPort: 9000 }]);
     const aliases = [{ ip: clusterIP, hostnames: ['tm.alpha.example'] }];
-    expect((await templateOf(bravo)).hostAliases).toEqual(aliases);
-    expect((await templateOf(alpha)).hostAliases).toBeUndefined();
+    expect((await templateOf(bravo))!.hostAliases).toEqual(aliases);
+    expect((await templateOf(alpha))!.hostAliases).toBeUndefined();
   });
 
   it('loses its external Service and ingress rule when exposure is removed', async () => {
@@ -156,6 +160,6 @@ describe('a Tessera exposed outside the cluster', () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');
     }, 'the NetworkPolicy admits no remote range');
-    expect((await templateOf(bravo)).hostAliases).toBeUndefined();
+    expect((await templateOf(bravo))!.hostAliases).toBeUndefined();
   });
 });

@@ -1,5 +1,7 @@
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { demoConsortium, externalService, statefulSet } from '../../../test/quorum-node/testing.ts';
+import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
 import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { certificateNames, knownUrl } from '../../domain/tessera/frame.ts';
 import { tesseraConfig } from './build/tessera-config.ts';
@@ -16,7 +18,7 @@ const inCluster = 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/';
 const hosts = ['alpha-tessera.demo-alpha.svc', 'alpha-tessera.demo-alpha.svc.cluster.local'];
 const tell = (observation: TesseraObservation) =>
   status(observation, verdict(observation, decide(observation), { kind: 'none' }), observation.now);
-const portOf = (observation: TesseraObservation) => externalServiceOf(observation)?.spec?.ports[0];
+const portOf = (observation: TesseraObservation) => externalServiceOf(observation)?.spec.ports?.[0];
 
 describe('the URL of a Tessera', () => {
   it.each<[string, TesseraObservation, string, { dnsNames: string[]; ipAddresses: string[] }]>([
@@ -96,7 +98,7 @@ describe('the external host name of an in-cluster Tessera', () => {
   const own = { name: 'tessera', namespace: 'demo-0' };
   const service = ({ name, namespace }: { name: string; namespace?: string | undefined }) =>
     name === 'tessera-p2p-external'
-      ? { ...statefulSet('one'), spec: { clusterIP: `10.96.0.${namespace!.slice(5)}` } }
+      ? partial<Service>({ spec: { clusterIP: `10.96.0.${namespace!.slice(5)}` } })
       : undefined;
   const aliases = (...urls: string[]) => aliasesWithin(directory(...urls), own, 'cluster.local', service);
 

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
+import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import { peerUrl } from '../../domain/tessera/frame.ts';
 import { type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
@@ -24,7 +25,7 @@ export function aliasesWithin(
   directory: MemberDirectory | undefined,
   own: Key,
   clusterDomain: string,
-  service: (key: Key) => KubeObject | undefined,
+  service: (key: Key) => Service | undefined,
 ): HostAlias[] {
   const managers = (directory?.organizations ?? []).flatMap(({ tesseras }) => tesseras);
   const hosts = managers.map(({ url }) => new URL(url).hostname);
@@ -34,7 +35,7 @@ export function aliasesWithin(
     const isShared = hosts.indexOf(host) !== hosts.lastIndexOf(host);
     if (!namespace || isOwn || isShared || isAddress(host) || url === peerUrl({ name, namespace, clusterDomain }))
       return [];
-    const ip: unknown = service({ name: objectNames.externalPeerService(name), namespace })?.spec?.clusterIP;
+    const ip = service({ name: objectNames.externalPeerService(name), namespace })?.spec?.clusterIP;
     return typeof ip === 'string' ? [{ ip, hostnames: [host] }] : [];
   });
 }

@@ -1,5 +1,5 @@
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { SERVICES } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { withSettings } from '../../domain/workload/external-service.ts';
 import { externalTesseraService } from './build/service.ts';
@@ -23,7 +23,7 @@ export async function applyExternalService(
   await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
 }
 
-export function externalServiceOf(observation: TesseraObservation): KubeObject | undefined {
+export function externalServiceOf(observation: TesseraObservation): Service | undefined {
   const { tessera, externalService, managers } = observation;
   const type = tessera.spec.exposure?.type ?? 'None';
   if (type === 'None') return undefined;

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
@@ -16,8 +17,8 @@ const notReady = { ready: false, state: { running: {} } };
 const ago = (minutes: number): string => new Date(NOW.getTime() - minutes * 60_000).toISOString();
 
 /** Builds a pod that is Ready unless `statuses` overrides a container. */
-function pod(sidecar: string, statuses: Record<string, object> = {}, minutes = 10, tessera = 'tessera:1'): KubeObject {
-  const of = (name: string) => ({ name, ...(statuses[name] ?? { ready: true }) });
+function pod(sidecar: string, statuses: Record<string, object> = {}, minutes = 10, tessera = 'tessera:1'): Pod {
+  const of = (name: string) => partial<ContainerStatus>({ name, ...(statuses[name] ?? { ready: true }) });
   const status = Object.keys(statuses).length === 0 ? 'True' : 'False';
   return {
     apiVersion: 'v1',
@@ -44,14 +45,14 @@ const unmounted = pod(
   Object.fromEntries(['keys', 'companion', 'tessera'].map((name) => [name, waiting('PodInitializing')])),
 );
 const notPulled = pod(NEW, { keys: waiting('ImagePullBackOff') });
-const unschedulable = (minutes: number): KubeObject => ({
+const unschedulable = (minutes: number): Pod => ({
   ...pod(NEW),
   status: {
     conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', lastTransitionTime: ago(minutes) }],
   },
 });
 
-type Case = [KubeObject, Partial<OtherManager>?];
+type Case = [Pod, Partial<OtherManager>?];
 
 function failed(cases: Case[], nodes = 1): string[] {
   const managers = cases.map(([one, change], index) => ({
@@ -120,7 +121,7 @@ describe('a new sidecar image', () => {
 
 const withBaseline = (baseline: Baseline | undefined) => ({ ...tesseraNode(), status: { baseline } });
 
-it.each<[string, Baseline, KubeObject, boolean]>([
+it.each<[string, Baseline, Pod, boolean]>([
   ['wait for a healthy Tessera while it starts', healthy, pod(NEW, { tessera: notReady }, 1), true],
   ['wait for a healthy Tessera that has just become unschedulable', healthy, unschedulable(1), true],
   ['do not wait for a Tessera that has been unschedulable for five minutes', healthy, unschedulable(6), false],
@@ -135,7 +136,7 @@ it.each<[string, Baseline, KubeObject, boolean]>([
 
 const upgraded: Baseline = { images: [NEW, 'tessera:1'], healthy: true };
 
-it.each<[string, Baseline | undefined, KubeObject[], Baseline | undefined]>([
+it.each<[string, Baseline | undefined, Pod[], Baseline | undefined]>([
   ['starts from a serving pod', undefined, [pod(OLD)], healthy],
   ['starts from a failing pod', undefined, [pod(OLD, crash)], down],
   ['starts from the serving pod beside a failing second one', undefined, [pod(OLD), crashing], healthy],

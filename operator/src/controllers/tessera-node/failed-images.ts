@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { containerStatuses, containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
 import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
 import type { Baseline } from './baseline.ts';
@@ -7,7 +7,7 @@ import type { TesseraObservation } from './observation.ts';
 /** A Tessera whose pods are evidence for or against their images. */
 export interface OtherManager {
   readonly name: string;
-  readonly pods: readonly KubeObject[];
+  readonly pods: readonly Pod[];
   /** Whether DatabaseReachable is False. */
   readonly databaseLost: boolean;
   /** Whether KeysAvailable is False. */
@@ -60,7 +60,7 @@ export function failedImages(
 
 function failuresOf(
   manager: OtherManager,
-  pod: KubeObject,
+  pod: Pod,
   served: ReadonlySet<string>,
   nodesRunning: (image: string) => number,
 ): Failure[] {
@@ -83,7 +83,7 @@ function failuresOf(
   return blamed.map(({ image }) => ({ name, image, explained }));
 }
 
-function isExplained({ databaseLost, keysLost }: OtherManager, pod: KubeObject): boolean {
+function isExplained({ databaseLost, keysLost }: OtherManager, pod: Pod): boolean {
   const statuses = containerStatuses(pod);
   const keys = statuses.find(({ name, ready }) => name === 'keys' && !ready);
   const exit = keys?.state?.terminated ?? keys?.lastState?.terminated;
@@ -96,7 +96,7 @@ function isExplained({ databaseLost, keysLost }: OtherManager, pod: KubeObject):
 /** Returns a message if the pod's replacement would get a failed image, otherwise undefined. */
 export function suspectImage(
   { statefulSet, failedImages: failed }: Pick<TesseraObservation, 'statefulSet' | 'failedImages'>,
-  pod: KubeObject,
+  pod: Pod,
 ): string | undefined {
   const runs = new Set(containersOf(pod.spec).map(({ image }) => image));
   const image = containersOf(statefulSet?.spec?.template?.spec)

@@ -3,7 +3,7 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { EVENTS, NAMESPACES, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -33,12 +33,12 @@ let database: DatabaseState = { state: 'readOnly', message: 'it answered 500: No
 /** Offset added to the operator's clock. */
 let aheadSeconds = 0;
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const becomes = (reason: string) =>
   eventually(async () => {
-    const ready = getCondition((await get(TESSERANODES, 'box'))?.status?.conditions as Condition[], 'Ready');
+    const ready = getCondition((await get(TESSERANODES, 'box'))?.status?.conditions, 'Ready');
     return ready?.reason === reason ? ready : undefined;
   }, `the TesseraNode has reason ${reason}`);
 

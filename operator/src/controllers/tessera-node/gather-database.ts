@@ -1,7 +1,7 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { givenCertificate } from '../../domain/pki/given.ts';
 import { secretText, tlsPair } from '../../domain/pki/secrets.ts';
@@ -33,7 +33,7 @@ async function readPostgres(
   const secret = await readSecret(deps, of.namespace, secretName);
   const authority = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
   const key = { namespace: of.namespace, name: authority.name };
-  const configMap = deps.informers.of<KubeObject>(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
+  const configMap = deps.informers.of(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
   return {
     kind: 'postgres',
     cloudNativePg: false,
@@ -81,13 +81,13 @@ async function readCluster(
   };
 }
 
-function withPassword(secret: KubeObject | undefined, key: string): PostgresReading['authentication'] {
+function withPassword(secret: Secret | undefined, key: string): PostgresReading['authentication'] {
   const version = secretText(secret, key) ? secret?.metadata.resourceVersion : undefined;
   return { kind: 'password', key, version };
 }
 
 function withCertificate(
-  secret: KubeObject | undefined,
+  secret: Secret | undefined,
   secretName: string,
   issued: boolean,
   now: Date,

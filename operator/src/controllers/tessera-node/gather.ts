@@ -1,7 +1,7 @@
-import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   PODDISRUPTIONBUDGETS,
@@ -33,8 +33,8 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'
 /** Index of TesseraNodes by Consortium name, registered by the controller. */
 export const BY_CONSORTIUM = 'consortium';
 
-export function managersOf(tesseras: Pick<StoreReader, 'byIndex'>, consortium: string): TesseraNode[] {
-  return tesseras.byIndex(BY_CONSORTIUM, consortium) as unknown as TesseraNode[];
+export function managersOf(tesseras: Pick<StoreReader<TesseraNode>, 'byIndex'>, consortium: string): TesseraNode[] {
+  return tesseras.byIndex(BY_CONSORTIUM, consortium);
 }
 
 /**
@@ -43,12 +43,13 @@ export function managersOf(tesseras: Pick<StoreReader, 'byIndex'>, consortium: s
  */
 export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: boolean): Promise<TesseraObservation> {
   const namespace = tessera.metadata.namespace!;
-  const cached = (type: ResourceType, name: string) => deps.informers.of<KubeObject>(type).get({ name, namespace });
+  const cached = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+    deps.informers.of(type).get({ name, namespace });
   const consortiumName = tessera.spec.consortiumRef.name;
-  const consortium = deps.informers.of<KubeObject>(CONSORTIUMS).get({ name: consortiumName }) as Consortium | undefined;
+  const consortium = deps.informers.of(CONSORTIUMS).get({ name: consortiumName });
   // Skip non-members and TesseraNodes in the wrong namespace. The directory never lists them, so waiting would never
   // end.
-  const managers = managersOf(deps.informers.of<KubeObject>(TESSERANODES), consortiumName).filter(
+  const managers = managersOf(deps.informers.of(TESSERANODES), consortiumName).filter(
     (manager) => membershipFinding(manager, consortium, 'Either') === undefined,
   );
   const directory = readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumName)));
@@ -97,9 +98,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
     namesake: namesakeOf(tessera, managers),
     statefulSet,
     externalService: cached(SERVICES, objectNames.externalPeerService(tessera.metadata.name)),
-    aliases: aliasesWithin(directory, keyOf(tessera), clusterDomain, (key) =>
-      deps.informers.of<KubeObject>(SERVICES).get(key),
-    ),
+    aliases: aliasesWithin(directory, keyOf(tessera), clusterDomain, (key) => deps.informers.of(SERVICES).get(key)),
     pods,
     cordoned: pods.flatMap((pod) => cordonedMachine(deps.informers, pod) ?? []),
     ...elsewhere(others, pods, now, (image) => nodesRunning(deps, image)),
@@ -118,8 +117,8 @@ function namesakeOf({ metadata, spec }: TesseraNode, managers: readonly TesseraN
   return older && keyString(keyOf(older));
 }
 
-function readDirectory(configMap: KubeObject | undefined): MemberDirectory | undefined {
-  const text: unknown = configMap?.data?.[MEMBERS_KEY];
+function readDirectory(configMap: ConfigMap | undefined): MemberDirectory | undefined {
+  const text = configMap?.data?.[MEMBERS_KEY];
   return typeof text === 'string' ? parseDirectory(text) : undefined;
 }
 
@@ -128,8 +127,8 @@ function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): 
   const pods = podsOf(deps, key);
   return {
     tessera,
-    statefulSet: deps.informers.of<KubeObject>(STATEFULSETS).get(key),
-    budget: deps.informers.of<KubeObject>(PODDISRUPTIONBUDGETS).get(key),
+    statefulSet: deps.informers.of(STATEFULSETS).get(key),
+    budget: deps.informers.of(PODDISRUPTIONBUDGETS).get(key),
     pods,
     cordoned: pods.some((pod) => cordonedMachine(deps.informers, pod) !== undefined),
   };
@@ -141,7 +140,7 @@ function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): 
  */
 function nodesRunning(deps: Pick<GatherDeps, 'informers'>, image: string): number {
   const running = deps.informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list()
     .filter((pod) => isServing(pod) && containersOf(pod.spec).some((container) => container.image === image));
   return new Set(running.map(({ spec }) => spec.nodeName)).size;

@@ -1,7 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
 import { tesseraKeysConfigSchema } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
 import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
@@ -192,23 +191,26 @@ const fixtures: Record<string, TesseraObservation> = {
   }),
 };
 
-function manifests(observation: TesseraObservation): KubeObject[] {
+function built(observation: TesseraObservation) {
   const frame = frameOf(observation);
   const start = planOf(observation);
   const config = configSecret(frame, start);
   const files = { name: config.metadata.name, files: tesseraFiles(config) };
-  return [
-    tesseraService(frame),
-    ...[externalServiceOf(observation)].filter((service) => service !== undefined),
-    tesseraNetworkPolicy(frame, accessOf(observation)),
-    disruptionBudget(frame, observation.tessera.spec.replicas),
+  return {
+    service: tesseraService(frame),
+    externalService: externalServiceOf(observation),
+    policy: tesseraNetworkPolicy(frame, accessOf(observation)),
+    budget: disruptionBudget(frame, observation.tessera.spec.replicas),
     config,
-    tesseraStatefulSet(frame, podPlanOf(observation, start, files, 'f'.repeat(64))),
-  ];
+    statefulSet: tesseraStatefulSet(frame, podPlanOf(observation, start, files, 'f'.repeat(64))),
+  };
 }
 
+const manifests = (observation: TesseraObservation) =>
+  Object.values(built(observation)).filter((object) => object !== undefined);
+
 const configOf = (observation: TesseraObservation) => tesseraConfig(frameOf(observation), planOf(observation));
-const podOf = (observation: TesseraObservation) => manifests(observation).at(-1)!.spec.template.spec;
+const podOf = (observation: TesseraObservation) => built(observation).statefulSet.spec.template.spec;
 const fixture = (name: string) => fixtures[name]!;
 
 it.each([/^key-(?!files)/, /^key-files$/, /^database-password$/])('some fixture has a volume named %s', (name) => {
@@ -238,17 +240,17 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
 
   it('mounts key Secrets only in the keys container, and keeps decrypted keys in memory', () => {
     const { initContainers, containers, volumes } = podOf(observation);
-    const all = [...initContainers, ...containers] as { name: string; volumeMounts: { name: string }[] }[];
+    const all = [...initContainers!, ...containers];
     for (const { name: container, volumeMounts } of all.filter(({ name: one }) => one !== 'keys')) {
-      const mounts = volumeMounts.map((mount) => mount.name);
+      const mounts = volumeMounts!.map((mount) => mount.name);
       expect(
         mounts.filter((mount) => /^key-(?!files)|database-password/.test(mount)),
         container,
       ).toEqual([]);
       if (container !== 'tessera') expect(mounts).not.toContain('key-files');
     }
-    const memory = volumes.find((volume: { name: string }) => volume.name === 'key-files');
-    expect(memory.emptyDir.medium).toBe('Memory');
+    const memory = volumes!.find((volume) => volume.name === 'key-files');
+    expect(memory!.emptyDir!.medium).toBe('Memory');
   });
 
   it('has no credential in its pod template or configuration', () => {
@@ -256,7 +258,7 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
     expect(jdbc.password).toBe('');
     expect(jdbc.url).not.toMatch(/password|user=/i);
     const [tessera] = podOf(observation).containers;
-    for (const { name: variable, value } of tessera.env) {
+    for (const { name: variable, value } of tessera!.env!) {
       if (/^TESSERA_(SERVER|CLIENT)_TRUSTSTORE_PWD$/.test(variable)) {
         // Not a secret: this constant only protects a truststore of certificates.
         expect(value).toBe(MEMBERS_PASSWORD);
@@ -311,7 +313,7 @@ describe('the Tessera configuration', () => {
     const members = '/config/members.jks';
     expect(p2p!.sslConfig).toMatchObject({ serverTrustStore: members, clientTrustStore: members });
     expect(q2t!.sslConfig!.serverTrustCertificates).toEqual(['/config/nodes-ca.crt']);
-    expect(Buffer.from(manifests(observe())[3]!.data['nodes-ca.crt'], 'base64').toString()).toBe('NODES');
+    expect(Buffer.from(built(observe()).config.data!['nodes-ca.crt']!, 'base64').toString()).toBe('NODES');
   });
 
   it('lists the other Tesseras as peers, but not itself', () => {
@@ -335,7 +337,7 @@ describe('the Tessera configuration', () => {
     const secrets = [secretWith((url) => [url]), secretWith(() => [moved]), secretWith((url) => [url, moved])];
     expect(secrets[0]).toEqual(configSecret(frameOf(observe()), planOf(observe())));
     expect(new Set(secrets.map(({ metadata }) => metadata.name)).size).toBe(3);
-    expect(new Set(secrets.map(({ data }) => data['config.json'])).size).toBe(3);
+    expect(new Set(secrets.map(({ data }) => data!['config.json']!)).size).toBe(3);
   });
 
   it('lists the newest key first, followed by the older keys', () => {
@@ -357,32 +359,32 @@ describe('the Tessera configuration', () => {
     });
     const secret = configSecret(frameOf(observation), planOf(observation));
     expect(configOf(observation).jdbc.url).toContain('sslmode=verify-full');
-    expect(Buffer.from(secret.data['database.pk8'], 'base64')).toEqual(
+    expect(Buffer.from(secret.data!['database.pk8']!, 'base64')).toEqual(
       privateKey.export({ format: 'der', type: 'pkcs8' }),
     );
   });
 
   it('is read from the memory volume only when it contains a database password', () => {
     const { containers } = podOf(fixture('vaults-and-cloudnativepg'));
-    expect(containers[0].args).toEqual(['-configfile', '/run/tessera-keys/config.json']);
-    expect(containers[0].env).toContainEqual({
+    expect(containers[0]!.args).toEqual(['-configfile', '/run/tessera-keys/config.json']);
+    expect(containers[0]!.env).toContainEqual({
       name: 'TESSERA_CONFIG_SECRET',
       value: '/run/tessera-keys/master-secret',
     });
     const bare = podOf(fixture('production-sealed-rotated-two-replicas'));
-    expect(bare.containers[0].args).toEqual(['-configfile', '/config/config.json']);
+    expect(bare.containers[0]!.args).toEqual(['-configfile', '/config/config.json']);
     expect(JSON.stringify(bare)).not.toContain('TESSERA_CONFIG_SECRET');
   });
 });
 
 describe("Tessera's logging configuration", () => {
   const settings = (name: string) => {
-    const [config, statefulSet] = manifests(fixture(name)).slice(-2);
-    const { containers, volumes } = statefulSet!.spec.template.spec;
-    const [, file] = /-Dlogback\.configurationFile=\/config\/(\S+)/.exec(containers[0].env[0].value) ?? [];
-    const { items } = volumes.find((volume: { name: string }) => volume.name === 'config').secret;
-    if (file === undefined || !items.some(({ path }: { path: string }) => path === file)) return undefined;
-    return Buffer.from(config!.data[file], 'base64').toString();
+    const { config, statefulSet } = built(fixture(name));
+    const { containers, volumes } = statefulSet.spec.template.spec;
+    const [, file] = /-Dlogback\.configurationFile=\/config\/(\S+)/.exec(containers[0]!.env![0]!.value!) ?? [];
+    const { items } = volumes!.find((volume) => volume.name === 'config')!.secret!;
+    if (file === undefined || !items!.some(({ path }) => path === file)) return undefined;
+    return Buffer.from(config.data![file]!, 'base64').toString();
   };
 
   it('raises the Azure client to WARN with an Azure key, because INFO would log the key', () => {
@@ -395,24 +397,24 @@ describe("Tessera's logging configuration", () => {
 });
 
 describe('a TesseraNode outside Development', () => {
-  const [, policy, budget, , statefulSet] = manifests(fixture('production-sealed-rotated-two-replicas'));
+  const { policy, budget, statefulSet } = built(fixture('production-sealed-rotated-two-replicas'));
 
   it('shares no Kubernetes node with GoQuorum, Tessera or Postgres pods', () => {
-    const { affinity } = statefulSet!.spec.template.spec;
-    const [term] = affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution;
-    expect(term.labelSelector.matchExpressions[0].values).toEqual(['node', 'tessera', 'postgres']);
+    const { affinity } = statefulSet.spec.template.spec;
+    const [term] = affinity!.podAntiAffinity!.requiredDuringSchedulingIgnoredDuringExecution!;
+    expect(term!.labelSelector!.matchExpressions![0]!.values).toEqual(['node', 'tessera', 'postgres']);
   });
 
   it('runs two replicas without a volume, of which one may be evicted', () => {
-    expect(statefulSet!.spec.replicas).toBe(2);
-    expect(statefulSet!.spec.volumeClaimTemplates).toBeUndefined();
-    expect(budget!.spec.maxUnavailable).toBe(1);
+    expect(statefulSet.spec.replicas).toBe(2);
+    expect(statefulSet.spec.volumeClaimTemplates).toBeUndefined();
+    expect(budget.spec.maxUnavailable).toBe(1);
   });
 
   it('has egress only to peers, its database and the gateways that unseal its keys', () => {
-    const out = policy!.spec.egress.map(({ ports }: { ports: { port: number }[] }) => ports[0]!.port);
+    const out = policy.spec.egress!.map(({ ports }) => ports![0]!.port);
     expect(out).toEqual([9000, 5432, 9443]);
-    const anywhere = JSON.stringify(policy!.spec);
+    const anywhere = JSON.stringify(policy.spec);
     expect(anywhere).not.toContain('0.0.0.0/0');
   });
 

@@ -186,9 +186,9 @@ describe('the Secret of a generated key', () => {
     const secret = sealedKeySecret(frame, options, key, pem);
     expect(secret.immutable).toBe(true);
     expect(secret.metadata.ownerReferences).toBeUndefined();
-    const text = Buffer.from(secret.data['default-g2.json'], 'base64').toString();
+    const text = Buffer.from(secret.data!['default-g2.json']!, 'base64').toString();
     expect(text).not.toContain(key.privateKey.toString('base64'));
-    expect(Object.keys(secret.data)).toEqual(['default-g2.json']);
+    expect(Object.keys(secret.data!)).toEqual(['default-g2.json']);
     const found = JSON.parse(text) as SealedKey;
     expect(found).toMatchObject({ organization: 'alpha', tesseraNode: 'alpha-tessera', name: 'default-g2' });
     const padding = constants.RSA_PKCS1_OAEP_PADDING;

@@ -1,8 +1,10 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { Pod, Secret, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { observe } from '../../../test/tessera-node/testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -15,6 +17,7 @@ import { nodesAuthoritySecret } from '../../domain/tessera/secrets.ts';
 import { decide } from './decide.ts';
 import { readNodesAuthority, rotateNodesAuthority } from './nodes-authority.ts';
 import { frameOf } from './plan.ts';
+import { configurationOf } from './rollout.ts';
 import { status } from './status.ts';
 
 const MINUTE = 60_000;
@@ -25,12 +28,12 @@ const where = { namespace: 'demo-alpha' };
 /** Simulates a Tessera, a node that uses it, and the cluster objects involved in rotating the nodes' CA. */
 class Network {
   time = new Date('2026-03-01T12:00:00Z');
-  readonly #secrets = new Map<string, KubeObject>();
+  readonly #secrets = new Map<string, Secret>();
   #version = 0;
   #configurations = 0;
-  statefulSet: KubeObject | undefined;
-  manager: KubeObject | undefined;
-  node: KubeObject | undefined;
+  statefulSet: StatefulSet | undefined;
+  manager: Pod | undefined;
+  node: Pod | undefined;
   /** Client certificate that geth loaded at startup. */
   shown = '';
 
@@ -48,8 +51,8 @@ class Network {
       }),
     },
     applier: {
-      apply: async (_: ResourceType, object: KubeObject) => ({ object: this.store(object), changed: true }),
-      createOnly: async (_: ResourceType, object: KubeObject) => ({ object: this.store(object), created: true }),
+      apply: async (_: ResourceType, object: Secret) => ({ object: this.store(object), changed: true }),
+      createOnly: async (_: ResourceType, object: Secret) => ({ object: this.store(object), created: true }),
     },
     client: {
       get: async () => undefined,
@@ -57,7 +60,7 @@ class Network {
     },
   } as unknown as ControllerDeps;
 
-  store(secret: KubeObject): KubeObject {
+  store(secret: Secret): Secret {
     this.#version += 1;
     const stored = { ...secret, metadata: { ...secret.metadata, resourceVersion: `${this.#version}` } };
     this.#secrets.set(secret.metadata.name, stored);
@@ -66,13 +69,16 @@ class Network {
 
   secret = (name: string) => this.#secrets.get(name);
 
-  #patch(name: string, { metadata, data = {} }: KubeObject): KubeObject {
+  #patch(name: string, { metadata, data = {} }: Secret): Secret {
     const before = this.#secrets.get(name)!;
     if (before.metadata.resourceVersion !== metadata.resourceVersion)
       throw new KubeApiError({ status: 409, reason: 'Conflict', message: 'changed' } as never);
     const merged = (old: object | undefined, change: object | undefined) =>
-      Object.fromEntries(Object.entries({ ...old, ...change }).filter(([, value]) => value !== null));
-    const annotations = merged(before.metadata.annotations, metadata.annotations) as Record<string, string>;
+      Object.fromEntries(Object.entries({ ...old, ...change }).filter(([, value]) => value !== null)) as Record<
+        string,
+        string
+      >;
+    const annotations = merged(before.metadata.annotations, metadata.annotations);
     return this.store({ ...before, metadata: { ...before.metadata, annotations }, data: merged(before.data, data) });
   }
 
@@ -94,7 +100,7 @@ class Network {
     await rotateNodesAuthority(this.deps, observation);
     if (observation.nodesAuthority?.kind !== 'usable') throw new Error('no authority');
     const trusted = stableTrustBundle(observation.nodesAuthority.rotation.state);
-    const current = this.statefulSet?.spec.template.spec.volumes[0].secret.secretName;
+    const current = configurationOf(this.statefulSet?.spec.template) ?? '';
     if (secretText(this.secret(current), 'nodes-ca.crt') !== trusted) {
       this.#configurations += 1;
       const secretName = `config-${this.#configurations}`;
@@ -105,12 +111,12 @@ class Network {
         data: { 'nodes-ca.crt': encode(trusted) },
       });
       const template = { spec: { volumes: [{ name: 'config', secret: { secretName } }] } };
-      this.statefulSet = {
+      this.statefulSet = partial<StatefulSet>({
         apiVersion: 'apps/v1',
         kind: 'StatefulSet',
         metadata: { ...where, name: 'alpha-tessera' },
         spec: { template },
-      };
+      });
     }
     const { conditions } = status(observation, { kind: 'ready', reason: 'Serving', message: '' }, this.time);
     const condition = conditions?.find(({ type }) => type === 'CertificatesValid');
@@ -134,13 +140,13 @@ class Network {
   async restartNode(): Promise<void> {
     const annotations = { [CERTIFICATE_ANNOTATION]: await this.lookAtNode() };
     const metadata = { ...where, name: 'box-0', annotations, labels: { [labels.component]: 'node' } };
-    this.node = { apiVersion: 'v1', kind: 'Pod', metadata };
+    this.node = partial<Pod>({ apiVersion: 'v1', kind: 'Pod', metadata });
     this.shown = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
   }
 
   /** Returns the CAs that the running Tessera trusts for nodes. */
   trusted(): string[] {
-    const { secretName } = this.manager!.spec.volumes[0].secret;
+    const secretName = configurationOf(this.manager)!;
     return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
   }
 
@@ -224,7 +230,7 @@ describe("the nodes' CA of a Tessera", () => {
     expect([...trusted]).toEqual([1, 2]);
     expect(all.trusted()).toHaveLength(1);
     expect(all.trusted()).not.toContain(old);
-    expect(Object.keys(all.secret('alpha-tessera-nodes-ca')!.data).sort()).toEqual(['tls.crt', 'tls.key']);
+    expect(Object.keys(all.secret('alpha-tessera-nodes-ca')!.data!).sort()).toEqual(['tls.crt', 'tls.key']);
     const messages = [...told].join('\n');
     expect(messages).toMatch(/AuthorityRotating: .*trusted by .*Pod demo-alpha\/alpha-tessera-0\./);
     expect(messages).toMatch(/old CA.* Pod demo-alpha\/box-0\./);

@@ -1,3 +1,4 @@
+import type { PodTemplateSpec, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -24,7 +25,7 @@ type ReadDeps = Pick<ControllerDeps, 'informers' | 'config' | 'now'>;
 /** Reads the CA and its rotation progress. Returns undefined if the Secret does not exist. */
 export function readNodesAuthority(
   deps: ReadDeps,
-  secret: KubeObject | undefined,
+  secret: Secret | undefined,
   manager: Pick<TesseraObservation, 'statefulSet' | 'pods'> & { readonly home: string },
 ): NodesAuthorityReading | undefined {
   if (!secret) return undefined;
@@ -55,9 +56,9 @@ function untrusting(
   { statefulSet, pods }: Pick<TesseraObservation, 'statefulSet' | 'pods'>,
 ): string[] {
   const [wanted] = certificatesOf(authority);
-  const lacks = (namespace: string | undefined, of: KubeObject | undefined) => {
+  const lacks = (namespace: string | undefined, of: PodTemplateSpec | undefined) => {
     const name = configurationOf(of);
-    const secret = name && informers.of<KubeObject>(SECRETS).get({ namespace: namespace!, name });
+    const secret = name && informers.of(SECRETS).get({ namespace: namespace!, name });
     return !certificatesOf(secretText(secret || undefined, NODES_AUTHORITY_FILE) ?? '').includes(wanted!);
   };
   const named = (kind: string, { metadata }: KubeObject) => `${kind} ${metadata.namespace}/${metadata.name}`;

@@ -1,7 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GivenCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
@@ -50,13 +50,13 @@ export interface TesseraObservation extends Elsewhere {
   readonly managers: readonly string[];
   /** `namespace/name` of an older TesseraNode of the organization with the same name, in its other namespace. */
   readonly namesake?: string | undefined;
-  readonly statefulSet?: KubeObject | undefined;
+  readonly statefulSet?: StatefulSet | undefined;
   /** Service `<tessera>-p2p-external`. */
-  readonly externalService?: KubeObject | undefined;
+  readonly externalService?: Service | undefined;
   /** See `inClusterAliases`. */
   readonly aliases?: readonly HostAlias[] | undefined;
   /** Sorted by ordinal. */
-  readonly pods: readonly KubeObject[];
+  readonly pods: readonly Pod[];
   /** Responses of the Tessera sidecars, in the order of `pods`. Absent for a pod that was not queried. */
   readonly companions?: readonly (CompanionReading | undefined)[] | undefined;
   /** Cordoned Kubernetes nodes on which this Tessera's pods run. */

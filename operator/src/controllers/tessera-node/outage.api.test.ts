@@ -1,4 +1,6 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -55,21 +57,26 @@ function start(): Promise<TestOperator> {
   ]);
 }
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const patch = (type: ResourceType, name: string, change: object) => client.patch(type, { namespace, name }, change);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const peersFile = async (file: string): Promise<string | undefined> =>
-  (await get(CONFIGMAPS, 'member-peers'))?.data[file];
+  (await get(CONFIGMAPS, 'member-peers'))?.data?.[file];
 const isTerminating = async (name: string) => (await get(PODS, `${name}-0`))?.metadata.deletionTimestamp !== undefined;
 const terminates = (name: string) => eventually(() => isTerminating(name), `pod ${name}-0 terminates`);
 const keyEntry = (name: string) => ({ name, secretRef: { name: `${name}-key`, generate: true } });
 
-async function readyOf(type: ResourceType, name: string): Promise<Condition | undefined> {
-  return getCondition((await get(type, name))?.status?.conditions as Condition[] | undefined, 'Ready');
+async function readyOf(type: ResourceType<QuorumNode | TesseraNode>, name: string): Promise<Condition | undefined> {
+  return getCondition((await get(type, name))?.status?.conditions, 'Ready');
 }
 
-function reports(type: ResourceType, name: string, reason: string, term = ''): Promise<unknown> {
+function reports(
+  type: ResourceType<QuorumNode | TesseraNode>,
+  name: string,
+  reason: string,
+  term = '',
+): Promise<unknown> {
   return eventually(async () => {
     const ready = await readyOf(type, name);
     return ready?.reason === reason && ready.message.includes(term);
@@ -77,7 +84,11 @@ function reports(type: ResourceType, name: string, reason: string, term = ''): P
 }
 
 /** Changes a spec, and waits until a reconcile has reported on the change. */
-async function reconcileWith(type: ResourceType, name: string, change: object): Promise<void> {
+async function reconcileWith(
+  type: ResourceType<QuorumNode | TesseraNode>,
+  name: string,
+  change: object,
+): Promise<void> {
   const { metadata } = await patch(type, name, change);
   await eventually(
     async () => (await readyOf(type, name))?.observedGeneration === metadata.generation,
@@ -140,11 +151,14 @@ afterAll(async () => {
 
 it('keeps the pod template of a Tessera when an organization without Tessera joins', async () => {
   const before = (await get(STATEFULSETS, 'box'))!.spec.template;
-  expect(before.metadata.annotations[TRUSTS_ANNOTATION].split('-')).toHaveLength(1);
+  expect(before.metadata!.annotations![TRUSTS_ANNOTATION]!.split('-')).toHaveLength(1);
   const organizations = [...testConsortium(consortium).spec.organizations, { name: 'charlie' }];
   await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
-  const cached = () => operator.deps.informers.of<KubeObject>(CONFIGMAPS).get({ namespace, name: 'members-ca' });
-  await eventually(async () => certificatesOf(cached()?.data['ca.crt']).length === 3, 'members-ca has the new CA');
+  const cached = () => operator.deps.informers.of(CONFIGMAPS).get({ namespace, name: 'members-ca' });
+  await eventually(
+    async () => certificatesOf(cached()?.data?.['ca.crt'] ?? '').length === 3,
+    'members-ca has the new CA',
+  );
   // The reconcile of this change sees the new CA.
   await reconcileWith(TESSERANODES, 'box', { spec: { keyRotation: { scheduleDays: 300 } } });
   expect((await get(STATEFULSETS, 'box'))!.spec.template).toEqual(before);
@@ -190,7 +204,7 @@ it('releases geth when the change to the Tessera is reverted', async () => {
 
 it('gives gateways the new default sender, and relays Q2T, when a key is forgotten', async () => {
   const sender = async () => JSON.parse((await peersFile(SENDERS_FILE)) ?? '{}').box;
-  const [old] = (await get(TESSERANODES, 'box'))!.status.publicKeys;
+  const [old] = (await get(TESSERANODES, 'box'))!.status!.publicKeys!;
   expect(await sender()).toBe(old);
   await patch(TESSERANODES, 'box', {
     metadata: { annotations: { [FORGET_KEY_ANNOTATION]: 'first' } },

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NOW, pod, statefulSet } from '../../../test/quorum-node/testing.ts';
@@ -14,8 +15,8 @@ class Cluster {
   readonly #replicas: number;
   #generation = 1;
   #host = 'one';
-  #pods: KubeObject[] = [];
-  #set: KubeObject | undefined;
+  #pods: Pod[] = [];
+  #set: StatefulSet | undefined;
   /** Public keys that the status publishes as current. */
   told: string[] = [];
 
@@ -36,7 +37,7 @@ class Cluster {
   };
 
   /** Runs the parts of a reconcile that concern keys and pods. */
-  look = () => {
+  reconcile = () => {
     const keys = Array.from({ length: this.#generation }, (_, index) => {
       const name = generationName('default', index + 1);
       return { ...keyReading, name, generation: index + 1, publicKey: name };
@@ -46,7 +47,7 @@ class Cluster {
     const publicKeys = keysAtStart(observation).map(({ publicKey }) => publicKey);
     const annotations = payloadAnnotations({ database: this.#host, keys: publicKeys });
     const spec = { replicas: this.#replicas, template: { metadata: { annotations } } };
-    const declared = { ...statefulSet(JSON.stringify(annotations)), spec };
+    const declared = partial<StatefulSet>({ ...statefulSet(JSON.stringify(annotations)), spec });
     this.#set = withSurge(declared, surgeSince(this.#set));
     this.told = keysInUse(observation).current.map(({ publicKey }) => publicKey);
     const decision = rollout({ ...observation, statefulSet: this.#set }, undefined);
@@ -57,12 +58,12 @@ class Cluster {
   };
 
   /** Creates missing pods, as the StatefulSet controller does. */
-  make = () => {
+  createPods = () => {
     const { replicas = 0, template } = this.#set?.spec ?? {};
     this.#pods = Array.from({ length: replicas }, (_, ordinal) => {
       const name = `alpha-validator-${ordinal}`;
       const made = pod({ ready: false, revision: this.#set!.status!.updateRevision });
-      const metadata = { ...made.metadata, ...template.metadata, name };
+      const metadata = { ...made.metadata, ...template?.metadata, name };
       return this.#pods.find((one) => one.metadata.name === name) ?? { ...made, metadata };
     });
   };
@@ -74,7 +75,7 @@ class Cluster {
 
   /** Returns the database and keys of each serving pod. */
   serving = () =>
-    this.#pods.filter(({ status }) => status?.conditions[0].status === 'True').map((one) => payloadAccess(one)!);
+    this.#pods.filter(({ status }) => status?.conditions?.[0]?.status === 'True').map((one) => payloadAccess(one)!);
 }
 
 function expectNothingLost({ told, serving }: Cluster): void {
@@ -87,8 +88,8 @@ function expectNothingLost({ told, serving }: Cluster): void {
 
 /** Runs the simulation until all pods serve with the newest key. */
 function settle(cluster: Cluster, replicas: number, sender: string): void {
-  const { look, make, start } = cluster;
-  const round = [look, make, look, () => start(0), look, () => start(1)];
+  const { reconcile, createPods, start } = cluster;
+  const round = [reconcile, createPods, reconcile, () => start(0), reconcile, () => start(1)];
   for (const step of Array.from({ length: 10 }, () => round).flat()) {
     step();
     expectNothingLost(cluster);
@@ -101,8 +102,8 @@ const which = fc.nat(1);
 const happenings = (...changes: ('rotate' | 'moveDatabase')[]) =>
   fc.array(
     fc.oneof(
-      { weight: 3, arbitrary: fc.constant(['look'] as const) },
-      { weight: 3, arbitrary: fc.constant(['make'] as const) },
+      { weight: 3, arbitrary: fc.constant(['reconcile'] as const) },
+      { weight: 3, arbitrary: fc.constant(['createPods'] as const) },
       { weight: 3, arbitrary: fc.tuple(fc.constant('start' as const), which) },
       { weight: 1, arbitrary: fc.tuple(fc.constant('lose' as const), which) },
       { weight: 1, arbitrary: fc.tuple(fc.constantFrom(...changes)) },
@@ -132,7 +133,7 @@ describe.each([1, 2])('a Tessera with %i replicas', (replicas) => {
       const cluster = new Cluster(replicas);
       settle(cluster, replicas, 'default');
       for (const [step, pod = 0] of steps) {
-        cluster.look();
+        cluster.reconcile();
         cluster[step](pod);
         expectNothingLost(cluster);
       }

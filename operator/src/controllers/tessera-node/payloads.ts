@@ -1,5 +1,5 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 
 /**
  * The payloads that a pod can read, as recorded in its annotations.
@@ -24,13 +24,13 @@ export function payloadAnnotations({ database, keys }: PayloadAccess): Record<st
 }
 
 /** Reads the annotations of a pod or template. Returns undefined if it predates them. */
-export function payloadAccess(of: Pick<KubeObject, 'metadata'> | undefined): PayloadAccess | undefined {
+export function payloadAccess(of: Pick<PodTemplateSpec, 'metadata'> | undefined): PayloadAccess | undefined {
   const { [DATABASE_ANNOTATION]: database, [KEYS_ANNOTATION]: keys } = of?.metadata?.annotations ?? {};
   return keys === undefined ? undefined : { database, keys: keys.split(',') };
 }
 
 /** Whether a pod may serve alongside pods of the template. Undefined if that is unknown or the database is embedded. */
-export function mayServeBeside(pod: KubeObject, template: KubeObject | undefined): boolean | undefined {
+export function mayServeBeside(pod: Pod, template: PodTemplateSpec | undefined): boolean | undefined {
   const [runs, wanted] = [payloadAccess(pod), payloadAccess(template)];
   if (!runs?.database || !wanted?.database) return undefined;
   const reads = (one: PayloadAccess, other: PayloadAccess) => one.keys.includes(other.keys[0]!);

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, it } from 'vitest';
 import { observe } from '../../../test/tessera-node/testing.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
@@ -34,9 +35,7 @@ it.each<[string, Record<string, string>, string, string]>([
   ],
 ])('%s', (_, owners, current, expected) => {
   const annotations = { [TRUSTS_ANNOTATION]: trustedIn(bundle(current)) };
-  const statefulSet = current
-    ? ({ spec: { template: { metadata: { annotations } } } } as unknown as KubeObject)
-    : undefined;
+  const statefulSet = current ? partial<StatefulSet>({ spec: { template: { metadata: { annotations } } } }) : undefined;
   const fingerprints = Object.entries(owners).map(([name, letters]) => [name, trustedIn(bundle(letters))]);
   const authorities = {
     members: bundle(Object.values(owners).join('')),

@@ -1,6 +1,7 @@
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   NETWORKPOLICIES,
   PODDISRUPTIONBUDGETS,
@@ -9,14 +10,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import {
-  type Condition,
-  type Key,
-  type KubeObject,
-  keyOf,
-  keyString,
-  type ResourceType,
-} from '@quorum-operator/common/kube/types.ts';
+import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import {
   AuthorityMissingError,
@@ -81,7 +75,7 @@ interface Applied {
   readonly findings: Finding[];
   readonly renewSeconds?: number;
   /** The desired StatefulSet, without a temporary second pod. Absent if it was not applied. */
-  readonly declared?: KubeObject;
+  readonly declared?: StatefulSet;
 }
 
 /** Reconciles TesseraNodes, and coordinates their restarts and evictions. */
@@ -93,7 +87,7 @@ export class TesseraNodeReconciler {
   /** UID of the pod that was last restarted, per TesseraNode. */
   readonly #restarted = new Map<string, string>();
   /** StatefulSets as last written. Applying from a lagging cache would remove a temporary second pod again. */
-  readonly #written = new OwnWrites<KubeObject>();
+  readonly #written = new OwnWrites<StatefulSet>();
   readonly #companions: CompanionWatch;
 
   constructor(deps: ControllerDeps, paired: PairedStops) {
@@ -106,7 +100,7 @@ export class TesseraNodeReconciler {
 
   async reconcile(key: Key): Promise<Outcome> {
     const id = keyString(key);
-    const tessera = this.#deps.informers.of<KubeObject>(TESSERANODES).get(key) as TesseraNode | undefined;
+    const tessera = this.#deps.informers.of(TESSERANODES).get(key);
     if (!tessera) {
       this.#lock.forget(id);
       this.#evictions.forget(id);
@@ -197,7 +191,7 @@ export class TesseraNodeReconciler {
     const surge = observation.tessera.spec.replicas === 1 ? surgeSince(observation.statefulSet) : undefined;
     const statefulSet = await this.#applyStatefulSet(withSurge(declared, surge), observation.statefulSet);
     const { metadata, spec } = observation.tessera;
-    const claimed: unknown = declared.spec?.volumeClaimTemplates?.[0]?.spec.resources.requests.storage;
+    const claimed = declared.spec.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage;
     if (claimed !== undefined && claimed !== spec.storage.size)
       await growVolume(
         { ...this.#deps, rejections },
@@ -272,7 +266,7 @@ export class TesseraNodeReconciler {
    * Creates the configuration Secret.
    * @returns the StatefulSet that uses it
    */
-  async #declareWorkload(observation: TesseraObservation, fingerprint: string): Promise<KubeObject> {
+  async #declareWorkload(observation: TesseraObservation, fingerprint: string): Promise<StatefulSet> {
     const frame = frameOf(observation);
     const start = planOf(observation);
     const configuration = configSecret(frame, start);
@@ -282,22 +276,19 @@ export class TesseraNodeReconciler {
     const plan = podPlanOf(observation, start, { name, files: tesseraFiles(configuration) }, fingerprint);
     // A StatefulSet's claim template is immutable. A larger size is requested on the PVC instead.
     const claim = observation.statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
-    const size: unknown = claim?.resources?.requests?.storage;
-    const storage =
-      typeof size === 'string'
-        ? { size, storageClassName: claim.storageClassName as string | undefined }
-        : plan.storage;
+    const size = claim?.resources?.requests?.storage;
+    const storage = typeof size === 'string' ? { size, storageClassName: claim?.storageClassName } : plan.storage;
     const { podDefaults } = this.#deps.config;
     return withPodSettings(tesseraStatefulSet(frame, { ...plan, storage }), podDefaults, observation.tessera.spec.pod);
   }
 
-  async #applyStatefulSet(declared: KubeObject, live: KubeObject | undefined): Promise<KubeObject> {
+  async #applyStatefulSet(declared: StatefulSet, live: StatefulSet | undefined): Promise<StatefulSet> {
     const { object } = await this.#deps.applier.apply(STATEFULSETS, declared, live ?? null);
     this.#written.remember(keyString(keyOf(declared)), object.metadata.resourceVersion, object);
     return object;
   }
 
-  async #applyChild(type: ResourceType, child: KubeObject): Promise<KubeObject> {
+  async #applyChild<T extends KubeObject>(type: ResourceType<T>, child: NoInfer<T>): Promise<T> {
     const { name, namespace } = child.metadata;
     const live = this.#deps.informers.of(type).get({ name, namespace: namespace! });
     return (await this.#deps.applier.apply(type, child, live ?? null)).object;
@@ -323,7 +314,7 @@ export class TesseraNodeReconciler {
     id: string,
     observation: TesseraObservation,
     decision: Restart,
-    declared: KubeObject,
+    declared: StatefulSet,
   ): Promise<Rollout> {
     const { tessera, pods, statefulSet } = observation;
     const { outages } = this.#paired;
@@ -363,7 +354,7 @@ export class TesseraNodeReconciler {
     rejections: Rejections,
   ): Promise<void> {
     const { tessera } = observation;
-    const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
+    const before = getCondition(tessera.status?.conditions, 'Ready');
     const shown = await rejections.report(status(observation, result, this.#deps.now()), result);
     const reason = result.reason ?? reasons.Serving;
     if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {

@@ -1,4 +1,5 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, pod, statefulSet } from '../../../test/quorum-node/testing.ts';
 import { observe } from '../../../test/tessera-node/testing.ts';
@@ -15,7 +16,7 @@ const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 
 type Change = NonNullable<Parameters<typeof pod>[0]> & { keys?: string[]; database?: string; homeless?: boolean };
 
-function numbered(index: number, { keys, database, homeless, ...change }: Change): KubeObject {
+function numbered(index: number, { keys, database, homeless, ...change }: Change): Pod {
   const { metadata, status, ...rest } = pod({ ready: !homeless, ...change });
   const scheduled = homeless ? [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] : [];
   return {
@@ -27,7 +28,7 @@ function numbered(index: number, { keys, database, homeless, ...change }: Change
       creationTimestamp: ago(30).toISOString(),
       ...reading(keys, database),
     },
-    status: { ...status, conditions: [...status!.conditions, ...scheduled] },
+    status: { ...status, conditions: [...status!.conditions!, ...scheduled] },
   };
 }
 
@@ -36,10 +37,10 @@ const first = (change: Change = {}) => numbered(0, { revision: 'two', ...change 
 const second = (change: Change = {}) => numbered(1, { revision: 'two', ...change });
 const failing = { ready: false, geth: { ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } } };
 
-const one = { ...statefulSet('two'), spec: { replicas: 1, template: { metadata: reading() } } };
+const one = partial<StatefulSet>({ ...statefulSet('two'), spec: { replicas: 1, template: { metadata: reading() } } });
 const surging = (seconds: number) => withSurge(one, ago(seconds));
 
-const step = (set: KubeObject, pods: KubeObject[], change: Partial<TesseraObservation> = {}, lockedBy?: string) =>
+const step = (set: StatefulSet, pods: Pod[], change: Partial<TesseraObservation> = {}, lockedBy?: string) =>
   rollout(observe({ statefulSet: set, pods, ...change }), lockedBy);
 
 describe('a single outdated pod that is serving', () => {
@@ -54,7 +55,7 @@ describe('a single outdated pod that is serving', () => {
     expect(rollout(observation, undefined, true).kind).toBe('restart');
   });
 
-  it.each<[string, KubeObject, Partial<TesseraObservation>, string | undefined, string]>([
+  it.each<[string, Pod, Partial<TesseraObservation>, string | undefined, string]>([
     ['waits while another Tessera restarts', old(), { restartingElsewhere: 'bravo-tessera' }, undefined, 'wait'],
     ['waits while another Tessera holds the lock', old(), {}, 'demo-bravo/bravo-tessera', 'wait'],
     ['restarts in place when it is not Ready', old({ ready: false }), {}, undefined, 'restart'],
@@ -79,7 +80,7 @@ describe('a single outdated pod that is serving', () => {
   });
 
   it('restarts in place with an embedded database', () => {
-    const set = { ...one, spec: { replicas: 1, template: {} } };
+    const set = partial<StatefulSet>({ ...one, spec: { replicas: 1, template: {} } });
     expect(step(set, [old()])).toMatchObject({
       kind: 'restart',
       why: expect.stringMatching(/No other .* restarting$/),
@@ -88,7 +89,7 @@ describe('a single outdated pod that is serving', () => {
 });
 
 describe('a restart with a second pod', () => {
-  it.each<[string, KubeObject[], number, string]>([
+  it.each<[string, Pod[], number, string]>([
     ['waits for the second pod to be created', [old()], 5, 'underway'],
     ['waits for the second pod to start', [old(), second({ ready: false })], 120, 'underway'],
     ['waits briefly for the second pod to be scheduled', [old(), second({ homeless: true })], 10, 'underway'],
@@ -180,8 +181,8 @@ describe('the restart of two replicas', () => {
   });
 });
 
-it.each<[string, KubeObject, KubeObject[], boolean]>([
-  ['of the only pod', { ...one, spec: { replicas: 1, template: {} } }, [old()], true],
+it.each<[string, StatefulSet, Pod[], boolean]>([
+  ['of the only pod', partial<StatefulSet>({ ...one, spec: { replicas: 1, template: {} } }), [old()], true],
   ['of a pod that is not Ready', one, [old({ ready: false })], false],
   [
     'of one of two replicas',
@@ -204,7 +205,7 @@ it.each<[string, KubeObject, KubeObject[], boolean]>([
 });
 
 describe('other Tesseras', () => {
-  it.each<[string, KubeObject, KubeObject[], boolean]>([
+  it.each<[string, StatefulSet, Pod[], boolean]>([
     ['wait while a second pod is being created', surging(1), [old()], true],
     ['wait between two steps of a restart with a second pod', surging(200), [old(), second()], true],
     ['stop waiting when the next step is overdue', surging(400), [old(), second()], false],
@@ -212,7 +213,7 @@ describe('other Tesseras', () => {
     ['do not wait for a Tessera without a second pod', one, [old()], false],
   ])('%s', (_, set, pods, expected) => expect(isSurging(set, pods, NOW)).toBe(expected));
 
-  it.each<[string, KubeObject, KubeObject[], boolean]>([
+  it.each<[string, StatefulSet, Pod[], boolean]>([
     ['keep waiting for their turn until the first pod has restarted', surging(60), [old(), second()], false],
     ['keep waiting for their turn while the second pod starts', surging(60), [old(), second({ ready: false })], false],
     ['get their turn when the second pod fails', surging(60), [old(), second(failing)], true],

@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { hasFailed, isStranded, PATIENCE_MS } from '../../domain/tessera/pod-state.ts';
 import { podIsReady, podName, podRevision, podTrouble, readySince } from '../../domain/workload/pod.ts';
@@ -23,12 +23,12 @@ export type Rollout =
 
 export interface Restart {
   readonly kind: 'restart';
-  readonly pod: KubeObject;
+  readonly pod: Pod;
   readonly why: string;
   /** Whether the second pod could not be scheduled and must be removed first. */
   readonly alone?: boolean;
   /** The other replica, if it must stop at the same time because neither may serve beside new pods. */
-  readonly twin?: KubeObject | undefined;
+  readonly twin?: Pod | undefined;
   /** Whether to restart without waiting for a turn, because an incompatible new pod has already started. */
   readonly atOnce?: boolean;
 }
@@ -76,11 +76,11 @@ export function rollout(
 
 const APART = 'Old and new pods cannot read the same payloads, so they must not serve at the same time';
 
-function stopAll([pod, twin]: readonly KubeObject[], statefulSet: KubeObject): Restart {
+function stopAll([pod, twin]: readonly Pod[], statefulSet: StatefulSet): Restart {
   return { ...restart(pod!, statefulSet, APART), twin };
 }
 
-function surge(pod: KubeObject, statefulSet: KubeObject): Rollout {
+function surge(pod: Pod, statefulSet: StatefulSet): Rollout {
   const { name } = statefulSet.metadata;
   const news = changed(pod, statefulSet).join(', ');
   return { kind: 'surge', message: `Starting pod ${name}-1 to serve while pod ${name}-0 restarts to apply ${news}.` };
@@ -91,7 +91,7 @@ function surge(pod: KubeObject, statefulSet: KubeObject): Rollout {
  * second pod could not be scheduled: during a wait, that pod would take the Kubernetes node that the restarting node
  * needs.
  */
-export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonly KubeObject[]): boolean {
+export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonly Pod[]): boolean {
   const serving = pods.filter(podIsReady);
   return !alone && !atOnce && serving.length > 0 && serving.every((one) => one === pod || one === twin);
 }
@@ -111,7 +111,7 @@ const waitFor = (manager: string): Rollout => ({
 });
 
 interface Revision {
-  readonly pod: KubeObject;
+  readonly pod: Pod;
   readonly revision: ReturnType<typeof podRevision>;
   readonly ready: boolean;
 }
@@ -132,7 +132,7 @@ const PLACE_LOST_MS = 60_000;
  * @param age milliseconds since the second pod was requested
  */
 function surging(
-  statefulSet: KubeObject,
+  statefulSet: StatefulSet,
   revisions: readonly Revision[],
   age: number,
   lockedBy: string | undefined,
@@ -167,7 +167,7 @@ function surging(
  * Whether a Tessera is between two steps of a restart with a second pod. Other Tesseras then wait although all its pods
  * serve, unless the next step is overdue.
  */
-export function isSurging(statefulSet: KubeObject | undefined, pods: readonly KubeObject[], now: Date): boolean {
+export function isSurging(statefulSet: StatefulSet | undefined, pods: readonly Pod[], now: Date): boolean {
   const since = surgeSince(statefulSet);
   if (!since || !pods.every(podIsReady)) return false;
   const last = Math.max(...[since, ...pods.flatMap((pod) => readySince(pod) ?? [])].map((time) => time.getTime()));
@@ -193,33 +193,28 @@ export function turnIsOver(
  * be starting.
  * @param deleted UID of the deleted pod
  */
-export function restartIsOver(
-  pods: readonly KubeObject[],
-  replicas: number,
-  deleted: string | undefined,
-  now: Date,
-): boolean {
+export function restartIsOver(pods: readonly Pod[], replicas: number, deleted: string | undefined, now: Date): boolean {
   const replaced = pods.length >= replicas && pods.every(({ metadata }) => metadata.uid !== deleted);
   return replaced && pods.every((pod) => podIsReady(pod) || isGivenUp(pod, now));
 }
 
-function isGivenUp(pod: KubeObject, now: Date): boolean {
+function isGivenUp(pod: Pod, now: Date): boolean {
   return hasFailed(pod, now) || isStranded(pod, now);
 }
 
-const restart = (pod: KubeObject, statefulSet: KubeObject, why: string): Restart => ({
+const restart = (pod: Pod, statefulSet: StatefulSet, why: string): Restart => ({
   kind: 'restart',
   pod,
   why: `${changed(pod, statefulSet).join(', ')}. ${why}`,
 });
 
 /** Lists the changes that cause a pod's restart, for the event. Tessera reads all of these only at startup. */
-function changed(pod: KubeObject, statefulSet: KubeObject): string[] {
+function changed(pod: Pod, statefulSet: StatefulSet): string[] {
   const template = statefulSet.spec?.template;
-  const differs = (get: (of: KubeObject | undefined) => unknown) =>
+  const differs = (get: (of: PodTemplateSpec | undefined) => unknown) =>
     JSON.stringify(get(pod)) !== JSON.stringify(get(template));
-  const annotation = (name: string) => (of: KubeObject | undefined) => of?.metadata?.annotations?.[name];
-  const image = (of: KubeObject | undefined) => of?.spec?.containers?.map((one: { image: string }) => one.image);
+  const annotation = (name: string) => (of: PodTemplateSpec | undefined) => of?.metadata?.annotations?.[name];
+  const image = (of: PodTemplateSpec | undefined) => of?.spec?.containers?.map((one) => one.image);
   const news = [
     ...(differs(annotation(CERTIFICATE_ANNOTATION)) ? ['a new certificate'] : []),
     ...(differs(annotation(TRUSTS_ANNOTATION)) ? ['updated member CAs'] : []),
@@ -231,7 +226,7 @@ function changed(pod: KubeObject, statefulSet: KubeObject): string[] {
 }
 
 /** Returns the name of the configuration Secret that a pod or template mounts. */
-export function configurationOf(of: KubeObject | undefined): string | undefined {
-  const volumes = (of?.spec?.volumes ?? []) as { name: string; secret?: { secretName?: string } }[];
+export function configurationOf(of: PodTemplateSpec | undefined): string | undefined {
+  const volumes = of?.spec?.volumes ?? [];
   return volumes.find(({ name }) => name === 'config')?.secret?.secretName;
 }

@@ -2,12 +2,13 @@
  * Tests sealed keys and their rotation against a real API server. The test writes the signer's status and holds its
  * private sealing key.
  */
+
 import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { OAEP_HASH, openKey, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import {
   EVENTS,
   NAMESPACES,
@@ -17,9 +18,10 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   podOf,
@@ -43,12 +45,13 @@ const sealingKey = publicKey.export({ format: 'pem', type: 'spki' }).toString();
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
-const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
-const statusOf = async () => (await get(TESSERANODES, 'vault'))?.status as TesseraNodeStatus | undefined;
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
+const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+  eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const statusOf = async () => (await get(TESSERANODES, 'vault'))?.status;
 const becomes = (reason: string) =>
   eventually(async () => {
-    const condition = getCondition((await statusOf())?.conditions as Condition[] | undefined, 'Ready');
+    const condition = getCondition((await statusOf())?.conditions, 'Ready');
     return condition?.reason === reason ? condition : undefined;
   }, `TesseraNode has reason ${reason}`);
 const annotate = (value: string) =>
@@ -59,7 +62,7 @@ const annotate = (value: string) =>
   );
 
 /** Unseals a key as the signer would. */
-function opened(secret: KubeObject, name: string): { key: Buffer; sealed: SealedKey } {
+function opened(secret: Secret, name: string): { key: Buffer; sealed: SealedKey } {
   const sealed = JSON.parse(secretText(secret, `${name}.json`)!) as SealedKey;
   const padding = constants.RSA_PKCS1_OAEP_PADDING;
   const wrapped = Buffer.from(sealed.wrappedKey, 'base64');
@@ -119,7 +122,7 @@ describe('a sealed key', () => {
     // No object that the operator wrote contains the plaintext key.
     const [one, two] = [key.toString('base64'), key.toString('hex')];
     for (const type of [SECRETS, STATEFULSETS, NETWORKPOLICIES, TESSERANODES, EVENTS]) {
-      const { items } = await client.list(type, { namespace });
+      const { items } = await client.list<UntypedObject>(type, { namespace });
       const texts = items.flatMap((item) => [
         JSON.stringify(item),
         ...Object.values((item.data ?? {}) as Record<string, string>).map((text) =>
@@ -133,7 +136,7 @@ describe('a sealed key', () => {
   it('is loaded by the keys container, in a pod that Pod Security restricted admits', async () => {
     const statefulSet = await exists(STATEFULSETS, 'vault');
     const { initContainers } = statefulSet.spec.template.spec;
-    expect(initContainers.map(({ name }: { name: string }) => name)).toEqual(['keys', 'companion']);
+    expect(initContainers!.map(({ name }) => name)).toEqual(['keys', 'companion']);
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
     await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
     await client.apply(PODS, podOf(statefulSet), { fieldManager: 'test', dryRun: true });

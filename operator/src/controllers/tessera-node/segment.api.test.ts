@@ -1,5 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import {
@@ -15,9 +17,10 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   podOf,
@@ -41,18 +44,18 @@ const operatorNamespace = `ts-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string, namespace = segment) =>
-  client.get<KubeObject>(type, { namespace, name });
-const exists = (type: ResourceType, name: string, namespace = segment) =>
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = segment) =>
+  client.get(type, { namespace, name });
+const exists = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = segment) =>
   eventually(() => get(type, name, namespace), `${type.kind} ${namespace}/${name} exists`);
-const becomes = (type: ResourceType, name: string, reason: string, namespace = segment) =>
+const becomes = (type: ResourceType<QuorumNode | TesseraNode>, name: string, reason: string, namespace = segment) =>
   eventually(async () => {
-    const conditions = (await get(type, name, namespace))?.status?.conditions as Condition[] | undefined;
+    const conditions = (await get(type, name, namespace))?.status?.conditions;
     const condition = getCondition(conditions, 'Ready');
     return condition?.reason === reason ? condition : undefined;
   }, `${type.kind} ${name} has reason ${reason}`);
 
-function manager(name: string, namespace: string, segmentOf: string): KubeObject {
+function manager(name: string, namespace: string, segmentOf: string): UntypedObject {
   const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
   const spec = { keys, database: { embedded: {} }, segment: segmentOf };
   const tessera = testMember(consortium, 'TesseraNode', name, spec);
@@ -67,7 +70,7 @@ beforeAll(async () => {
   ]);
   const { spec, ...rest } = testConsortium(consortium);
   const organizations = [{ name: 'alpha', transactionManagers: 'Namespace' }, { name: 'bravo' }];
-  await client.create(CONSORTIUMS, { ...rest, spec: { ...spec, organizations } });
+  await client.create<UntypedObject>(CONSORTIUMS, { ...rest, spec: { ...spec, organizations } });
 });
 
 afterAll(async () => {
@@ -143,11 +146,11 @@ describe('a TesseraNode in a dedicated namespace', () => {
     const certificate = new X509Certificate(secretText(ptm!, 'tls.crt')!);
     expect(certificate.verify(new X509Certificate(nodes).publicKey)).toBe(true);
     const policy = (await exists(NETWORKPOLICIES, 'mem', home))!;
-    const out = policy.spec.egress.find((rule: { ports: { port: number }[] }) => rule.ports[0]?.port === 9101);
-    expect(out.to[0].namespaceSelector.matchLabels).toEqual({ 'kubernetes.io/metadata.name': segment });
+    const out = policy.spec.egress!.find((rule) => rule.ports![0]?.port === 9101);
+    expect(out!.to![0]!.namespaceSelector!.matchLabels).toEqual({ 'kubernetes.io/metadata.name': segment });
     const into = (await get(NETWORKPOLICIES, 'box'))!.spec.ingress;
-    const q2t = into.find((rule: { ports: { port: number }[] }) => rule.ports[0]?.port === 9101);
-    expect(q2t.from[0].namespaceSelector.matchLabels).toEqual({ 'kubernetes.io/metadata.name': home });
+    const q2t = into!.find((rule) => rule.ports![0]?.port === 9101);
+    expect(q2t!.from![0]!.namespaceSelector!.matchLabels).toEqual({ 'kubernetes.io/metadata.name': home });
     // The node reports the Tessera as not Ready, not as missing.
     expect((await becomes(QUORUMNODES, 'mem', 'TesseraNotReady', home)).message).toContain('TesseraNode box');
   });

@@ -1,4 +1,5 @@
 import { type VaultKey, vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
 import { quotable } from '../../domain/workload/log-error.ts';
 import { START_SECONDS } from './build/containers.ts';
 import type { TesseraObservation } from './observation.ts';
@@ -11,19 +12,7 @@ export interface StartFailure {
   readonly ofDatabase: boolean;
 }
 
-interface Ended {
-  readonly exitCode: number;
-  readonly message?: string;
-  readonly startedAt?: string;
-  readonly finishedAt?: string;
-}
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly ready?: boolean;
-  readonly state?: { readonly terminated?: Ended };
-  readonly lastState?: { readonly terminated?: Ended };
-}
+type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
 /** Exit codes from this value up mean a signal, after which the log does not explain the exit. */
 const SIGNALS = 128;
@@ -44,7 +33,7 @@ export function startFailure({
 }: Pick<TesseraObservation, 'tessera' | 'pods'>): StartFailure | undefined {
   const vaults = tessera.spec.keys.flatMap(({ vault }) => vault ?? []);
   for (const { metadata, status } of pods) {
-    const containers = (status?.containerStatuses ?? []) as ContainerStatus[];
+    const containers = status?.containerStatuses ?? [];
     const container = containers.find(({ name }) => name === 'tessera');
     if (!container || container.ready) continue;
     const ended = container.state?.terminated ?? container.lastState?.terminated;
@@ -59,7 +48,7 @@ export function startFailure({
  * Whether Tessera was killed by the startup probe and logged an error. For example, Azure's client retries for many
  * minutes when a NetworkPolicy blocks its login, and logs each failure.
  */
-function hung({ message = '', startedAt = '', finishedAt = '' }: Ended): boolean {
+function hung({ message = '', startedAt = '', finishedAt = '' }: Terminated): boolean {
   const seconds = (Date.parse(finishedAt) - Date.parse(startedAt)) / 1000;
   return seconds >= START_SECONDS && seconds <= START_SECONDS + STOP_SECONDS && TELLING.test(message);
 }

@@ -1,6 +1,7 @@
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
-import type { Condition, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
 import type { GivenCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
@@ -75,7 +76,7 @@ function dnsOf(observation: TesseraObservation): DnsCondition[] {
 function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
   const { tessera, database } = observation;
   const states = answers(observation).map(({ status }) => status.database.state);
-  const before = getCondition(tessera.status?.conditions as Condition[] | undefined, 'Ready');
+  const before = getCondition(tessera.status?.conditions, 'Ready');
   const unrefuted = before?.reason === reasons.DatabaseNotWritable && !states.includes('reachable');
   if (!states.includes('readOnly') && !unrefuted) return undefined;
   const remedy =
@@ -114,7 +115,7 @@ function podVerdict(observation: TesseraObservation): Verdict | undefined {
   return undefined;
 }
 
-function crashIn(observation: TesseraObservation, pod: KubeObject): Crash | undefined {
+function crashIn(observation: TesseraObservation, pod: Pod): Crash | undefined {
   const answered = answers(observation).some((answer) => answer.pod === pod.metadata.name);
   return crashOf(pod, answered ? { companion: true } : {});
 }
@@ -125,7 +126,7 @@ function crashIn(observation: TesseraObservation, pod: KubeObject): Crash | unde
  */
 function troubleOf(
   observation: TesseraObservation,
-  pod: KubeObject,
+  pod: Pod,
   trouble: Pick<PodTrouble, 'container' | 'message'>,
 ): string {
   const crash = crashIn(observation, pod);
@@ -171,7 +172,7 @@ function peerCount(observation: TesseraObservation): number | undefined {
 export function status(observation: TesseraObservation, result: Verdict, now: Date): TesseraNodeStatus {
   const { tessera, pods } = observation;
   const previous = tessera.status;
-  let conditions = (previous?.conditions ?? []) as Condition[];
+  let conditions: Condition[] = previous?.conditions ?? [];
   for (const condition of conditionsOf(observation, now)) {
     conditions = setCondition(conditions, { ...condition, observedGeneration: tessera.metadata.generation ?? 0 }, now);
   }

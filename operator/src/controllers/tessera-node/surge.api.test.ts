@@ -2,6 +2,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
   EVENTS,
   NAMESPACES,
@@ -10,7 +11,7 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -45,7 +46,7 @@ const start = () =>
       return tesseraNodeController(deps, paired);
     },
   ]);
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
@@ -59,7 +60,7 @@ async function observed(updateRevision: string, name = 'box'): Promise<void> {
   });
 }
 
-async function serves(name: string, revision: string): Promise<KubeObject> {
+async function serves(name: string, revision: string): Promise<Pod> {
   const pod = podOf((await get(STATEFULSETS, name.slice(0, -2)))!);
   const held = { ...pod.metadata.labels, 'controller-revision-hash': revision };
   const created = await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name, labels: held } });
@@ -71,7 +72,7 @@ const replicasBecome = (replicas: number) =>
   eventually(async () => (await get(STATEFULSETS, 'box'))?.spec.replicas === replicas, `${replicas} replicas`);
 const becomes = (name: string, reason: string) =>
   eventually(async () => {
-    const conditions = (await get(TESSERANODES, name))?.status?.conditions as Condition[] | undefined;
+    const conditions = (await get(TESSERANODES, name))?.status?.conditions;
     const condition = getCondition(conditions, 'Ready');
     return condition?.reason === reason ? condition : undefined;
   }, `TesseraNode ${name} has reason ${reason}`);
@@ -83,11 +84,11 @@ const becomes = (name: string, reason: string) =>
 function stopCache(): () => number {
   const { informers } = operator.deps;
   const real = informers.of.bind(informers);
-  let stale: KubeObject | undefined;
+  let stale: StatefulSet | undefined;
   let reads = 0;
   const read = (key: Key) => {
     reads += 1;
-    const now = real<KubeObject>(STATEFULSETS).get(key);
+    const now = real(STATEFULSETS).get(key);
     if (now?.status?.updateRevision === 'two') stale ??= now;
     return stale ?? now;
   };
@@ -164,7 +165,7 @@ it('a single-replica Tessera has a second pod during its restart, across an oper
 it('a new key becomes the sender only after every pod has it, across an operator restart', async () => {
   const keys = async () => {
     const { status } = (await get(TESSERANODES, 'box'))!;
-    return { starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys, told: status.publicKeys };
+    return { starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys, told: status!.publicKeys };
   };
   const become = (expected: string[]) =>
     eventually(async () => {
@@ -210,7 +211,7 @@ it('two pods stop together when their database changes', async () => {
   }, 'both pods are deleted');
   await eventually(async () => {
     const { items } = await client.list(EVENTS, { namespace });
-    return items.some(({ note }) => /^Restarting.*box-0.*box-1/.test(note));
+    return items.some(({ note }) => /^Restarting.*box-0.*box-1/.test(note ?? ''));
   }, 'an event names both pods');
 });
 

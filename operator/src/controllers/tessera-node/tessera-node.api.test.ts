@@ -42,14 +42,15 @@ const operatorNamespace = `tn-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const becomes = (reason: string) =>
   eventually(async () => {
-    const conditions = (await get(TESSERANODES, 'box'))?.status?.conditions as Condition[] | undefined;
+    const conditions = (await get(TESSERANODES, 'box'))?.status?.conditions;
     const condition = getCondition(conditions, 'Ready');
     return condition?.reason === reason ? condition : undefined;
   }, `TesseraNode box has reason ${reason}`);
-const exists = (type: ResourceType, name: string) => eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+  eventually(() => get(type, name), `${type.kind} ${name} exists`);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
@@ -99,18 +100,16 @@ describe('a TesseraNode', () => {
     const statefulSet = await exists(STATEFULSETS, 'box');
     const { publicKeys, url } = (await eventually(async () => {
       const { status } = (await get(TESSERANODES, 'box'))!;
-      return status.publicKeys && status;
+      return status?.publicKeys && status;
     }, 'its public keys are known')) as { publicKeys: string[]; url: string };
     const key = (await get(SECRETS, 'box-key'))!;
     expect(publicKeys).toEqual([publicKeyOf(secretText(key, 'privateKey')!)]);
     expect(key.metadata.ownerReferences).toBeUndefined();
     expect(url).toBe(`https://box.${namespace}.svc.corp.example:9000/`);
-    expect((await get(CONFIGMAPS, `${consortium}-members`))!.data['members.json']).toContain(url);
-    expect(statefulSet.spec.template.metadata.labels.team).toBe('ledger');
-    const { secretName } = statefulSet.spec.template.spec.volumes.find(
-      ({ name }: { name: string }) => name === 'config',
-    ).secret;
-    expect((await get(SECRETS, secretName))?.immutable).toBe(true);
+    expect((await get(CONFIGMAPS, `${consortium}-members`))!.data!['members.json']).toContain(url);
+    expect(statefulSet.spec.template.metadata!.labels!.team).toBe('ledger');
+    const { secretName } = statefulSet.spec.template.spec.volumes!.find(({ name }) => name === 'config')!.secret!;
+    expect((await get(SECRETS, secretName!))?.immutable).toBe(true);
     // Tessera reads only RSA keys from PEM.
     const certificate = secretText(await get(SECRETS, 'box-tls'), 'tls.crt');
     expect(inspect(certificate!).keyKind).toBe('rsa');
@@ -171,20 +170,24 @@ describe('a TesseraNode', () => {
   });
 
   it('requests a larger size on its PVC, and reports when the cluster refuses', async () => {
-    const [{ metadata, spec }] = (await get(STATEFULSETS, 'box'))!.spec.volumeClaimTemplates;
-    const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { ...metadata, namespace }, spec };
-    await client.create(PERSISTENTVOLUMECLAIMS, { ...claim, metadata: { ...claim.metadata, name: 'data-box-0' } });
+    const { metadata, spec } = (await get(STATEFULSETS, 'box'))!.spec.volumeClaimTemplates![0]!;
+    await client.create(PERSISTENTVOLUMECLAIMS, {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace, name: 'data-box-0', labels: metadata!.labels! },
+      spec: spec!,
+    });
     await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { storage: { size: '6Gi' } } });
     await eventually(async () => {
       const { items } = await client.list(EVENTS, { namespace });
-      return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && /data-box-0.* 5Gi/.test(note));
+      return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && /data-box-0.* 5Gi/.test(note ?? ''));
     }, 'an event reports the refused resize');
     // Delete the PVC, or the operator would retry the resize in the next test.
     const key = { namespace, name: 'data-box-0' };
     await client.delete(PERSISTENTVOLUMECLAIMS, key);
     await client.patch(PERSISTENTVOLUMECLAIMS, key, { metadata: { finalizers: null } });
     await eventually(async () => {
-      const conditions = (await get(TESSERANODES, 'box'))!.status.conditions as Condition[];
+      const conditions = (await get(TESSERANODES, 'box'))!.status!.conditions!;
       return conditions.every(({ reason }) => reason !== 'VolumeNotGrown');
     }, 'the status no longer reports the claim');
   });

@@ -9,7 +9,7 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
@@ -43,14 +43,14 @@ const start = (sidecarImage: string = TEST_IMAGES.SIDECAR_IMAGE): Promise<TestOp
   startOperator(apiServer().kubeconfig, operatorNamespace, [
     (deps) => tesseraNodeController({ ...deps, now, config: { ...deps.config, sidecarImage } }),
   ]);
-const get = (type: ResourceType, name: string) => client.get<KubeObject>(type, { namespace, name });
+const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const cordon = (name: string, unschedulable = true) =>
   client.patch(NODES, { name: `${name}-${unique}` }, { spec: { unschedulable } });
 const says = (name: string, pattern: RegExp) =>
   eventually(async () => {
-    const ready = getCondition((await get(TESSERANODES, name))?.status?.conditions as Condition[], 'Ready');
+    const ready = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
     return pattern.test(`${ready?.reason}: ${ready?.message}`);
   }, `TesseraNode ${name} reports ${pattern}`);
 
@@ -81,7 +81,7 @@ async function replacePod(name: string, status: { phase: string }): Promise<void
   await client.delete(PODS, key, { gracePeriodSeconds: 0 });
   const statefulSet = (await get(STATEFULSETS, name))!;
   const pod = podOf(statefulSet);
-  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': statefulSet.status.updateRevision };
+  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': statefulSet.status!.updateRevision! };
   if (status.phase === 'Running') pod.spec.nodeName = `${name}-${unique}`;
   await client.create(PODS, pod);
   await setStatus(PODS, key.name, status);
@@ -93,7 +93,7 @@ async function replacePod(name: string, status: { phase: string }): Promise<void
  */
 async function evictable(): Promise<string | undefined> {
   const { items } = await client.list(PODDISRUPTIONBUDGETS, { namespace });
-  const open = items.filter(({ spec }) => spec.maxUnavailable > 0).map(({ metadata }) => metadata.name);
+  const open = items.filter(({ spec }) => Number(spec.maxUnavailable) > 0).map(({ metadata }) => metadata.name);
   expect(open.length).toBeLessThan(2);
   return open[0];
 }

@@ -1,5 +1,5 @@
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { DoorClient, DoorTarget } from '../../domain/gateway-client/client.ts';
 import { DoorError } from '../../domain/gateway-client/errors.ts';
 import { podIsReady } from '../../domain/workload/pod.ts';
@@ -26,7 +26,7 @@ export class CompanionWatch {
     const { name, namespace } = tessera.metadata;
     return Promise.all(
       pods.map((pod) => {
-        const address: unknown = pod.status?.podIP;
+        const address = pod.status?.podIP;
         if (typeof address !== 'string' || pod.metadata.deletionTimestamp || !authorities.organization)
           return undefined;
         return this.#reading(pod, {
@@ -39,12 +39,12 @@ export class CompanionWatch {
   }
 
   /** Drops the cached responses of a TesseraNode's deleted pods. */
-  keepOnly(pods: readonly KubeObject[], of: string): void {
+  keepOnly(pods: readonly Pod[], of: string): void {
     const uids = new Set(pods.map(({ metadata }) => `${of} ${metadata.uid}`));
     for (const key of this.#readings.keys()) if (key.startsWith(`${of} `) && !uids.has(key)) this.#readings.delete(key);
   }
 
-  async #reading(pod: KubeObject, target: DoorTarget): Promise<CompanionReading> {
+  async #reading(pod: Pod, target: DoorTarget): Promise<CompanionReading> {
     const { namespace, name, uid } = pod.metadata;
     const key = `${namespace}/${name.replace(/-[0-9]+$/, '')} ${uid}`;
     const known = this.#readings.get(key);

@@ -1,5 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { type BackupConfig, defaultStsEndpoint } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { Volume, VolumeProjection } from '@quorum-operator/common/kube/manifests.ts';
 import { type PolicyRule, peersOfHost } from '../workload/network-policy.ts';
 import { serviceAccountNameOf } from './service-account.ts';
 
@@ -7,7 +8,7 @@ import { serviceAccountNameOf } from './service-account.ts';
 export interface PlannedVolume {
   readonly name: string;
   readonly mountPath: string;
-  readonly source: Record<string, unknown>;
+  readonly source: Omit<Volume, 'name'>;
   /** Whether the restore test's containers also mount it. */
   readonly proof: boolean;
   readonly readOnly: boolean;
@@ -46,7 +47,7 @@ export function destinationOf(backup: QuorumBackup): {
   const folder = `${spec.consortiumRef.name}/${spec.organization}/${metadata.name}`;
   const { volume, s3 } = spec.destination;
   if (volume) {
-    const source = { persistentVolumeClaim: { claimName: volume.claimName } };
+    const source: PlannedVolume['source'] = { persistentVolumeClaim: { claimName: volume.claimName } };
     return {
       config: { kind: 'volume', directory: `${backupPaths.destination}/${folder}`, claim: volume.claimName },
       volumes: [{ name: 'destination', mountPath: backupPaths.destination, source, proof: true, readOnly: false }],
@@ -63,7 +64,7 @@ export function destinationOf(backup: QuorumBackup): {
   const credentials = webIdentity
     ? tokenVolume(webIdentity.audience)
     : secretVolume('credentials', credentialsSecretRef!.name, backupPaths.credentials);
-  const ca = caBundle && {
+  const ca: PlannedVolume | undefined = caBundle && {
     name: 'authority',
     mountPath: backupPaths.authority,
     source: { configMap: { name: caBundle.configMapName } },
@@ -95,8 +96,12 @@ function egressTo(endpoints: readonly string[]): PolicyRule[] {
 }
 
 function tokenVolume(audience: string): PlannedVolume {
-  const serviceAccountToken = { path: 'token', audience, expirationSeconds: TOKEN_SECONDS };
-  const source = { projected: { defaultMode: 0o440, sources: [{ serviceAccountToken }] } };
+  const serviceAccountToken: VolumeProjection['serviceAccountToken'] = {
+    path: 'token',
+    audience,
+    expirationSeconds: TOKEN_SECONDS,
+  };
+  const source: PlannedVolume['source'] = { projected: { defaultMode: 0o440, sources: [{ serviceAccountToken }] } };
   return { name: 'credentials', mountPath: backupPaths.credentials, source, proof: false, readOnly: true };
 }
 

@@ -15,7 +15,7 @@ export interface BackupFrame {
 
 export function frameOf(backup: QuorumBackup): BackupFrame {
   return {
-    owner: backup as unknown as KubeObject,
+    owner: backup,
     name: backup.metadata.name,
     namespace: backup.metadata.namespace!,
     consortium: backup.spec.consortiumRef.name,

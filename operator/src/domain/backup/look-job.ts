@@ -1,6 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { GROUP, labels, uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, NetworkPolicy, PodAffinityTerm, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from '../workload/hardened-command.ts';
 import { manifest } from '../workload/manifest.ts';
 import { policySpec } from '../workload/network-policy.ts';
@@ -27,7 +27,7 @@ function lookLabels(backup: QuorumBackup): Record<string, string> {
  * Builds NetworkPolicy `<backup>-look`, which lets a check pod reach only the destination. Undefined for a volume,
  * which needs no network.
  */
-export function lookNetworkPolicy(backup: QuorumBackup): KubeObject | undefined {
+export function lookNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefined {
   const { egress } = destinationOf(backup);
   if (egress.length === 0) return undefined;
   const { name, namespace, owner } = frameOf(backup);
@@ -49,11 +49,11 @@ export function lookNetworkPolicy(backup: QuorumBackup): KubeObject | undefined 
  * Builds the Job that checks the destination and reports the result in its termination message. It mounts only the
  * destination, read-only, or the bucket's credentials.
  */
-export function lookJob(backup: QuorumBackup, name: string, image: string, lookFor: string): KubeObject {
+export function lookJob(backup: QuorumBackup, name: string, image: string, lookFor: string): Job {
   const { namespace, owner } = frameOf(backup);
   const { config, volumes, serviceAccountName } = destinationOf(backup);
   const own = lookLabels(backup);
-  const beside = {
+  const beside: PodAffinityTerm = {
     labelSelector: { matchLabels: backupSelector(backup.metadata) },
     topologyKey: 'kubernetes.io/hostname',
   };
@@ -101,11 +101,13 @@ export function lookJob(backup: QuorumBackup, name: string, image: string, lookF
                 ],
                 securityContext: containerSecurityContext(uids.sidecar),
                 resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '1', memory: '256Mi' } },
-                volumeMounts: volumes.map(({ name: volume, mountPath }) => ({
-                  name: volume,
-                  mountPath,
-                  readOnly: true,
-                })),
+                volumeMounts: volumes.map(
+                  ({ name: volume, mountPath }): VolumeMount => ({
+                    name: volume,
+                    mountPath,
+                    readOnly: true,
+                  }),
+                ),
               },
             ],
             volumes: volumes.map(({ name: volume, source }) => ({ name: volume, ...source })),

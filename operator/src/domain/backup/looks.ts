@@ -1,6 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { LastLook, StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
@@ -8,7 +9,7 @@ import { LOOK_AFTER_ANNOTATION, LOOK_COMPONENT } from './look-job.ts';
 
 /** A check of a QuorumBackup's destination, requested by the checklist. */
 export interface Look {
-  readonly job: KubeObject;
+  readonly job: Job;
   /** Undefined while the check runs, and `lost` if its pod was deleted before the result was read. */
   readonly outcome: Reading<StoreFindings> | 'lost' | undefined;
 }
@@ -29,10 +30,10 @@ export function looksOf(
 ): Look[] {
   const isIts = ({ metadata }: KubeObject) =>
     metadata.labels?.[labels.component] === LOOK_COMPONENT && metadata.labels[labels.instance] === name;
-  const pods = informers.of<KubeObject>(PODS).list(namespace).filter(isIts);
+  const pods = informers.of(PODS).list(namespace).filter(isIts);
   return (
     informers
-      .of<KubeObject>(JOBS)
+      .of(JOBS)
       .list(namespace)
       .filter(isIts)
       // Ignore Jobs of a deleted QuorumBackup of the same name.
@@ -47,29 +48,19 @@ export function looksOf(
   );
 }
 
-interface Ended {
-  readonly exitCode: number;
-  /** RFC 3339 timestamp. */
-  readonly finishedAt: string;
-  readonly message?: string;
-}
-
-function outcomeOf(job: KubeObject, pod: KubeObject | undefined): Look['outcome'] {
-  const [container] = (pod?.status?.containerStatuses ?? []) as { state?: { terminated?: Ended } }[];
+function outcomeOf(job: Job, pod: Pod | undefined): Look['outcome'] {
+  const [container] = pod?.status?.containerStatuses ?? [];
   const ended = container?.state?.terminated;
   if (ended) {
-    const at = new Date(ended.finishedAt);
+    const at = new Date(ended.finishedAt!);
     const said = parse(ended.message) ?? {
       error: `the container exited with code ${ended.exitCode} and no termination message`,
     };
     return 'error' in said ? { at, error: said.error } : { at, value: said };
   }
-  const conditions = (job.status?.conditions ?? []) as Record<
-    'type' | 'status' | 'message' | 'lastTransitionTime',
-    string
-  >[];
+  const conditions = job.status?.conditions ?? [];
   const condition = conditions.find(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True');
-  if (condition?.type === 'Failed') return { at: new Date(condition.lastTransitionTime), error: condition.message };
+  if (condition?.type === 'Failed') return { at: new Date(condition.lastTransitionTime!), error: condition.message! };
   return condition && !pod ? 'lost' : undefined;
 }
 

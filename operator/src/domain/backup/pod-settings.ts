@@ -1,7 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import { QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { mergePodSettings } from '../workload/pod-settings.ts';
 
@@ -14,13 +13,13 @@ export function backupPodSettings(
   { metadata, spec }: QuorumBackup,
 ): PodSettings {
   const namespace = metadata.namespace!;
-  const node = spec.chainData && informers.of<KubeObject>(QUORUMNODES).get({ namespace, ...spec.chainData.nodeRef });
+  const node = spec.chainData && informers.of(QUORUMNODES).get({ namespace, ...spec.chainData.nodeRef });
   const { nodeSelector, tolerations, imagePullSecrets }: PodSettings = node?.spec.pod ?? {};
   const tesseras = informers
-    .of<KubeObject>(TESSERANODES)
+    .of(TESSERANODES)
     .list(namespace)
-    .filter((tessera) => spec.restoreTest && tessera.spec?.pod)
+    .filter((tessera) => spec.restoreTest && tessera.spec.pod)
     .toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name))
-    .map((tessera): PodSettings => ({ imagePullSecrets: tessera.spec.pod.imagePullSecrets }));
+    .map((tessera): PodSettings => ({ imagePullSecrets: tessera.spec.pod?.imagePullSecrets }));
   return mergePodSettings(config.podDefaults, { nodeSelector, tolerations, imagePullSecrets }, ...tesseras, spec.pod);
 }

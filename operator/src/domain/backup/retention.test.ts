@@ -88,7 +88,7 @@ describe('a good backup whose retention failed', () => {
 
   it('is passed by name to later Jobs, whose credentials may not list the bucket', () => {
     expect(planOf(observed(failed()), 'b2', now.toISOString()).config.known).toEqual(['b1']);
-    const { env } = lookJob(failed(), 'look', 'image', '').spec.template.spec.containers[0];
+    const { env } = lookJob(failed(), 'look', 'image', '').spec.template.spec.containers[0]!;
     expect(env).toContainEqual({ name: 'BACKUP_KNOWN', value: 'b1' });
   });
 });

@@ -1,5 +1,5 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../workload/manifest.ts';
 import { backupLabels, frameOf } from './frame.ts';
 
@@ -13,7 +13,7 @@ export function serviceAccountNameOf({ metadata, spec }: QuorumBackup): string |
 }
 
 /** Builds the ServiceAccount that STS authenticates. It has no RBAC permissions. */
-export function backupServiceAccount(backup: QuorumBackup): KubeObject | undefined {
+export function backupServiceAccount(backup: QuorumBackup): ServiceAccount | undefined {
   const name = serviceAccountNameOf(backup);
   if (name === undefined) return undefined;
   const frame = frameOf(backup);

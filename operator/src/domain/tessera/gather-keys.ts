@@ -4,8 +4,8 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
 import { sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { secretText } from '../pki/secrets.ts';
 import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
@@ -18,11 +18,8 @@ type SpecKey = TesseraNode['spec']['keys'][number];
 /**
  * Reads a Secret from the cache, falling back to the API server so that an uncached Secret is not reported as missing.
  */
-export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<KubeObject | undefined> {
-  return (
-    deps.informers.of<KubeObject>(SECRETS).get({ namespace, name }) ??
-    (await deps.client.get(SECRETS, { namespace, name }))
-  );
+export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
+  return deps.informers.of(SECRETS).get({ namespace, name }) ?? (await deps.client.get(SECRETS, { namespace, name }));
 }
 
 /** Reads every generation of every entry in `spec.keys`, with its creation time. */
@@ -58,7 +55,7 @@ async function readLineage(deps: GatherDeps, tessera: TesseraNode, key: SpecKey)
 function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, base: string): number[] {
   const { namespace, name: instance } = tessera.metadata;
   const made = deps.informers
-    .of<KubeObject>(SECRETS)
+    .of(SECRETS)
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === instance)
     .filter(({ metadata }) => metadata.labels?.[KEY_LABEL] === name)
@@ -101,8 +98,8 @@ async function readGeneration(
 
 type Found = { readonly publicKey: string } | { readonly problem: string };
 
-function plainPublicKey(secret: KubeObject): Found {
-  const { privateKey, publicKey }: Partial<Record<string, string>> = secret.data ?? {};
+function plainPublicKey(secret: Secret): Found {
+  const { privateKey, publicKey } = secret.data ?? {};
   if (!privateKey || !publicKey) return { problem: 'it is missing privateKey or publicKey' };
   try {
     const pair = parseKeyPair({
@@ -117,7 +114,7 @@ function plainPublicKey(secret: KubeObject): Found {
 }
 
 /** Validates a sealed key's format and owner, and returns its public key. Only the signer can unseal it. */
-function sealedPublicKey(secret: KubeObject, { metadata, spec }: TesseraNode, name: string): Found {
+function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: string): Found {
   const item = `${name}.json`;
   const text = secretText(secret, item);
   if (text === undefined) return { problem: `it is missing ${item}` };
@@ -170,7 +167,7 @@ export function readSigners(
   const names = new Set(tessera.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []));
   const readings = [...names].map((name): [string, SignerReading] => {
     const key = { name, namespace };
-    const signer = deps.informers.of<KubeObject>(HSMSIGNERS).get(key) as HsmSigner | undefined;
+    const signer = deps.informers.of(HSMSIGNERS).get(key);
     return [name, readSigner(signer, tessera.spec.organization)];
   });
   return Object.fromEntries(readings);

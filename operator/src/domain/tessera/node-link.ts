@@ -1,6 +1,7 @@
 /** Identifies the Tessera that a GoQuorum node uses. */
+
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 
 export interface TransactionManager {
   readonly name: string;
@@ -15,8 +16,8 @@ export function managerOf({ spec, metadata }: QuorumNode): TransactionManager | 
 }
 
 /** Returns the TesseraNode named in geth's arguments in a node's pod or pod template. */
-export function managerInPod(made: { readonly spec?: KubeObject['spec'] } | undefined): TransactionManager | undefined {
-  const containers = (made?.spec?.containers ?? []) as readonly { name: string; args?: readonly string[] }[];
+export function managerInPod(made: PodTemplateSpec | undefined): TransactionManager | undefined {
+  const containers = made?.spec?.containers ?? [];
   const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
   const url = args[args.indexOf('--ptm.url') + 1] ?? '';
   const [, name, namespace] = /^https:\/\/([^.]+)\.([^.]+)\.svc:/.exec(url) ?? [];

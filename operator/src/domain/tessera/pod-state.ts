@@ -1,6 +1,7 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
+import type { Container, ContainerStatus, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
 
@@ -10,40 +11,26 @@ import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
  */
 export const PATIENCE_MS = 5 * 60_000;
 
-export interface Container {
-  readonly name: string;
-  readonly image: string;
-}
-
-export interface ContainerStatus {
-  readonly name: string;
-  readonly ready?: boolean;
-  readonly restartCount?: number;
-  readonly state?: ContainerState;
-  readonly lastState?: ContainerState;
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string };
-  readonly terminated?: { readonly exitCode?: number; readonly message?: string };
-}
+/** The API server rejects a pod whose container has no image. */
+type ContainerWithImage = Container & { readonly image: string };
 
 /** Returns all containers, including init containers. */
-export function containersOf(spec: KubeObject['spec']): readonly Container[] {
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+export function containersOf(spec: PodSpec | undefined): readonly ContainerWithImage[] {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return containers.filter((container): container is ContainerWithImage => container.image !== undefined);
 }
 
 /** Returns all container statuses, including those of init containers. */
-export function containerStatuses({ status }: KubeObject): readonly ContainerStatus[] {
+export function containerStatuses({ status }: Pod): readonly ContainerStatus[] {
   return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
 }
 
 /** A terminating pod still reports Ready, but has left its Service. */
-export function isServing(pod: KubeObject): boolean {
+export function isServing(pod: Pod): boolean {
   return podIsReady(pod) && !pod.metadata.deletionTimestamp;
 }
 
-export function isUnschedulable(pod: KubeObject): boolean {
+export function isUnschedulable(pod: Pod): boolean {
   return podTrouble(pod)?.kind === 'unschedulable';
 }
 
@@ -51,37 +38,37 @@ export function isUnschedulable(pod: KubeObject): boolean {
  * Whether the pod has been unschedulable for longer than `POD_WAIT_MS`. It may need the Kubernetes node that is being
  * drained.
  */
-export function isStranded(pod: KubeObject, now: Date): boolean {
-  const conditions = (pod.status?.conditions ?? []) as { type: string; lastTransitionTime?: string | null }[];
+export function isStranded(pod: Pod, now: Date): boolean {
+  const conditions = pod.status?.conditions ?? [];
   const since = conditions.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime ?? now;
   return isUnschedulable(pod) && now.getTime() - new Date(since).getTime() > PATIENCE_MS;
 }
 
 /** Whether the pod has been Ready, not Ready or terminating for longer than `POD_WAIT_MS`. */
-export function isUnchangedForLong(pod: KubeObject, now: Date): boolean {
+export function isUnchangedForLong(pod: Pod, now: Date): boolean {
   const { deletionTimestamp, creationTimestamp } = pod.metadata;
   const since = deletionTimestamp ?? readySince(pod) ?? creationTimestamp ?? now;
   return now.getTime() - new Date(since).getTime() > PATIENCE_MS;
 }
 
 /** Detects a crash loop by restart count, because between two crashes a container appears to be starting. */
-export function keepsFailing(pod: KubeObject): boolean {
+export function keepsFailing(pod: Pod): boolean {
   return containerStatuses(pod).some(
     ({ ready, restartCount = 0, lastState }) => !ready && restartCount > 1 && Boolean(lastState?.terminated?.exitCode),
   );
 }
 
 /** Whether a pod that is not Ready was scheduled and crashes or hangs. */
-export function hasFailed(pod: KubeObject, now: Date): boolean {
+export function hasFailed(pod: Pod, now: Date): boolean {
   const trouble = podTrouble(pod);
   return trouble ? trouble.kind === 'failing' : keepsFailing(pod) || isUnchangedForLong(pod, now);
 }
 
 /** Returns a TesseraNode's pods, sorted by ordinal. Other pods that carry its labels are ignored. */
-export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespace }: Key): KubeObject[] {
-  const ordinal = ({ metadata: pod }: KubeObject) => Number(pod.name.slice(name.length + 1));
+export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespace }: Key): Pod[] {
+  const ordinal = ({ metadata: pod }: Pod) => Number(pod.name.slice(name.length + 1));
   return deps.informers
-    .of<KubeObject>(PODS)
+    .of(PODS)
     .list(namespace)
     .filter(
       (pod) =>
@@ -96,7 +83,7 @@ export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespac
  * Whether a Tessera pod is briefly down, so that other Tesseras must wait. A pod that crash-loops, is unschedulable or
  * hangs does not count: otherwise one organization's wrong password would block certificate renewal for all.
  */
-export function isRestarting(pod: KubeObject, now: Date): boolean {
+export function isRestarting(pod: Pod, now: Date): boolean {
   const stops = pod.metadata.deletionTimestamp !== undefined;
   const starts = !podIsReady(pod) && !podTrouble(pod) && !keepsFailing(pod);
   return (stops || starts) && !isUnchangedForLong(pod, now);

@@ -1,7 +1,7 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { type SealedKey, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Authority } from '@quorum-operator/common/formats/x509.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { base64Values, manifest } from '../workload/manifest.ts';
 import { frameLabels, type TesseraFrame, type TesseraIdentity } from './frame.ts';
 import { KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
@@ -17,7 +17,7 @@ export interface KeySecretOptions {
 }
 
 /** Key Secrets are immutable and have no owner, because old payloads cannot be read without them. */
-function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): KubeObject {
+function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): Secret {
   const { secretName: name, lineage, request } = options;
   return manifest(
     {
@@ -33,7 +33,7 @@ function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: R
 }
 
 /** Builds the Secret for an unencrypted generated key (Development only). It is created once. */
-export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: TesseraKey): KubeObject {
+export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: TesseraKey): Secret {
   const privateKey = key.privateKey.toString('base64');
   return keySecretOf(frame, options, { privateKey, publicKey: key.publicKey });
 }
@@ -47,7 +47,7 @@ export function sealedKeySecret(
   options: KeySecretOptions,
   key: TesseraKey,
   sealingKey: string,
-): KubeObject {
+): Secret {
   const { organization, name: tesseraNode } = frame;
   const owner = { organization, tesseraNode, name: options.name, publicKey: key.publicKey };
   const sealed: SealedKey = sealKey(owner, key.privateKey, sealingKey);
@@ -60,7 +60,7 @@ export const databasePasswordName = (name: string) => `${name}-database`;
  * Builds the Secret with the embedded database's password. It is created once and, like the volume, outlives the
  * TesseraNode.
  */
-export function databasePasswordSecret(frame: TesseraFrame, password: string): KubeObject {
+export function databasePasswordSecret(frame: TesseraFrame, password: string): Secret {
   return manifest(
     {
       apiVersion: 'v1',
@@ -83,7 +83,7 @@ export const nodesAuthorityName = (name: string) => `${name}-nodes-ca`;
  * databases, signers and other Tesseras. The type is not kubernetes.io/tls, because no workload presents this
  * certificate.
  */
-export function nodesAuthoritySecret(frame: TesseraFrame, authority: Authority): KubeObject {
+export function nodesAuthoritySecret(frame: TesseraFrame, authority: Authority): Secret {
   const { namespace, owner } = frame;
   return manifest(
     {

@@ -1,5 +1,4 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { reasons } from '../reasons/tessera-node.ts';
 
@@ -8,6 +7,6 @@ import { reasons } from '../reasons/tessera-node.ts';
  * payloads.
  */
 export function servesReads({ status }: TesseraNode): boolean {
-  const ready = getCondition(status?.conditions as Condition[] | undefined, 'Ready');
+  const ready = getCondition(status?.conditions, 'Ready');
   return ready?.status === 'True' || ready?.reason === reasons.DatabaseNotWritable;
 }

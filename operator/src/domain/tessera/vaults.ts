@@ -91,7 +91,7 @@ export function vaultSecrets(vault: VaultKey): { readonly secretName: string; re
 }
 
 /** Builds the key's entry in `keys.keyData` of Tessera's configuration. */
-export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string, unknown> {
+export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string, string | number | undefined> {
   if (hashicorp) {
     return {
       hashicorpVaultSecretEngineName: hashicorp.secretEngine,

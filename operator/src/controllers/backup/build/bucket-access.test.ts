@@ -78,8 +78,8 @@ it('only containers that access the bucket mount the token, not geth or H2', () 
     const { serviceAccountName, volumes, initContainers = [], containers } = template.spec;
     expect(serviceAccountName).toBe('nightly.backup-token');
     expect(JSON.stringify(volumes)).toContain('"audience":"storage"');
-    return ([...initContainers, ...containers] as { name: string; volumeMounts: { name: string }[] }[])
-      .filter(({ volumeMounts }) => volumeMounts.some(({ name }) => name === 'credentials'))
+    return [...initContainers, ...containers]
+      .filter(({ volumeMounts }) => volumeMounts!.some(({ name }) => name === 'credentials'))
       .map(({ name }) => name);
   });
   expect(mounting).toEqual(['write', 'unpack', 'prove', 'look']);

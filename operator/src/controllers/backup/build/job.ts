@@ -1,8 +1,15 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
 import { trialFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
+import type {
+  ConfigMap,
+  Container,
+  Job,
+  NetworkPolicy,
+  Volume,
+  VolumeMount,
+} from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { backupPaths } from '../../../domain/backup/destination.ts';
 import { type BackupFrame, backupLabels, backupSelector } from '../../../domain/backup/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
@@ -25,14 +32,14 @@ const MEBIBYTE = parseQuantity('1Mi')!;
 /** Long enough for a backup of many gigabytes, which takes hours. Stops a Job that hangs. */
 const DEADLINE_SECONDS = 6 * 3600;
 
-function head(frame: BackupFrame, apiVersion: string, kind: string, name: string) {
+function head<Kind extends string>(frame: BackupFrame, apiVersion: string, kind: Kind, name: string) {
   return { apiVersion, kind, name, namespace: frame.namespace, labels: backupLabels(frame), owner: frame.owner };
 }
 
 /**
  * Builds ConfigMap `<backup>` with the Job's configuration and the custom resources to back up. It holds no secrets.
  */
-export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): KubeObject {
+export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap {
   return manifest(head(frame, 'v1', 'ConfigMap', plan.config.name), {
     immutable: true,
     data: {
@@ -46,7 +53,7 @@ export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): KubeObjec
  * Builds NetworkPolicy `<resource>-backup`, which limits egress to the destination and the gateways and databases that
  * the Job reads.
  */
-export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): KubeObject {
+export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): NetworkPolicy {
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
     spec: policySpec(backupSelector(frame), [], plan.egress),
   });
@@ -59,7 +66,7 @@ export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): KubeO
  * decrypts the stored archive with a key that `write` generates for this restore test and that exists only in the pod's
  * memory.
  */
-export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
+export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
   const labels = backupLabels(frame);
   const nodeAffinity = architecturePreference(plan.embedded.map(({ image }) => image));
   return manifest(head(frame, 'batch/v1', 'Job', plan.config.name), {
@@ -87,7 +94,7 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): KubeObject {
 /** Name of the container that copies chain data. The node restarts when this container exits. */
 export const COPY_CONTAINER = 'copy';
 
-function initContainers(frame: BackupFrame, plan: BackupPlan): Record<string, unknown>[] {
+function initContainers(frame: BackupFrame, plan: BackupPlan): Container[] {
   const before = plan.chain ? [copyContainer(frame, plan, plan.chain)] : [];
   const openers = [
     ...(plan.chain ? [headContainer(frame, plan, plan.chain)] : []),
@@ -98,7 +105,7 @@ function initContainers(frame: BackupFrame, plan: BackupPlan): Record<string, un
 }
 
 /** Builds the container that copies the node's volume. It runs with geth's user ID, which owns the files. */
-function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCopy): Record<string, unknown> {
+function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCopy): Container {
   return {
     ...container(frame, plan, 'copy'),
     name: COPY_CONTAINER,
@@ -116,11 +123,7 @@ function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCo
  * Builds the container in which the node's geth image opens the unpacked chain data and exports a known block. It
  * always exits with 0: the `prove` container evaluates geth's exit code and reports the failure.
  */
-function headContainer(
-  frame: BackupFrame,
-  { config }: BackupPlan,
-  { image, resources }: ChainCopy,
-): Record<string, unknown> {
+function headContainer(frame: BackupFrame, { config }: BackupPlan, { image, resources }: ChainCopy): Container {
   const { trial } = backupPaths;
   const { exit, log, block } = trialFiles;
   const geth = `geth --datadir ${trial} --cache 128 export ${trial}/${block} "$BLOCK" "$BLOCK"`;
@@ -147,7 +150,7 @@ function databaseContainer(
   frame: BackupFrame,
   { manager, image, resources }: BackupPlan['embedded'][number],
   index: number,
-): Record<string, unknown> {
+): Container {
   const folder = `${backupPaths.scratch}/${manager}`;
   const options = [...JVM_OPTIONS, `-Djava.io.tmpdir=${folder}`, `-cp '${TESSERA_JARS}'`].join(' ');
   const java = `"\${JAVA_HOME:+$JAVA_HOME/bin/}java" ${options} @${folder}/${trialFiles.arguments}`;
@@ -163,7 +166,7 @@ function databaseContainer(
   };
 }
 
-function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Record<string, unknown> {
+function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Container {
   const proves = step === 'prove' || step === 'unpack';
   return {
     name: step,
@@ -183,7 +186,7 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Reco
         : []),
       ...plan.volumes
         .filter((volume) => volume.proof || !proves)
-        .map(({ name, mountPath, readOnly }) => ({ name, mountPath, ...(readOnly ? { readOnly } : {}) })),
+        .map(({ name, mountPath, readOnly }): VolumeMount => ({ name, mountPath, ...(readOnly ? { readOnly } : {}) })),
     ],
   };
 }
@@ -192,13 +195,13 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Reco
  * Builds the restore test's scratch volume. It is memory-backed to keep decrypted data off disk, so it counts against
  * the container's memory limit.
  */
-function scratch(frame: BackupFrame, plan: BackupPlan): Record<string, unknown> {
+function scratch(frame: BackupFrame, plan: BackupPlan): Volume {
   const { limits } = containerResources('backup', frame.environment, plan.requirements);
   const size = parseQuantity(limits?.memory)! / MEBIBYTE - PROGRAM_MEBIBYTES;
   return { name: 'scratch', emptyDir: { medium: 'Memory', sizeLimit: `${size}Mi` } };
 }
 
-function volumes(frame: BackupFrame, plan: BackupPlan): Record<string, unknown>[] {
+function volumes(frame: BackupFrame, plan: BackupPlan): Volume[] {
   return [
     { name: 'config', configMap: { name: plan.config.name, defaultMode: 0o444 } },
     // Holds the restore test's key, in memory only.

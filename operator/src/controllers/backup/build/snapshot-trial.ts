@@ -1,5 +1,5 @@
 import { labels, uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Job, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { type BackupFrame, backupLabels } from '../../../domain/backup/frame.ts';
 import { HASH_OF_BLOCK_0, LAST_BLOCK, NUMBER_PREFIX, SAY } from '../../../domain/chain-data/script.ts';
 import { gethScript } from '../../../domain/workload/geth-script.ts';
@@ -62,11 +62,11 @@ const paths = { data: '/run/trial/data', scratch: '/tmp', report: '/dev/terminat
  * Builds Job `data-<backup>`, in which the node's geth image opens a volume restored from the snapshot. The volume is a
  * generic ephemeral volume, so Kubernetes creates and deletes it with the pod.
  */
-export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): KubeObject {
+export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): Job {
   const { chain, snapshot, size, storageClassName } = plan;
   const name = trialName(snapshot);
   const own = { ...backupLabels(frame), [labels.component]: TRIAL_COMPONENT };
-  const claim = {
+  const claim: PersistentVolumeClaim['spec'] = {
     accessModes: ['ReadWriteOnce'],
     ...(storageClassName === undefined ? {} : { storageClassName }),
     dataSource: { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: snapshot },

@@ -98,26 +98,24 @@ it('PIN and token Secrets have an owner only with deletionPolicy Delete', () => 
 
 it('token Job and Postgres pods lack the label that selects signing gateways', () => {
   for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
-    expect(Object.keys(object.spec.template.metadata.labels)).not.toContain('quorum-operator.io/signer');
+    expect(Object.keys(object.spec.template.metadata!.labels!)).not.toContain('quorum-operator.io/signer');
   }
 });
 
 it("the database is scheduled only in the organization's allowed regions", () => {
   const spec = (regions: string[]) => postgresStatefulSet(frame, { ...database, regions }).spec.template.spec;
   expect(spec([])).not.toHaveProperty('affinity');
-  const terms = spec(['eu-2', 'eu-1']).affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution;
-  expect(terms.nodeSelectorTerms).toEqual([
+  const terms = spec(['eu-2', 'eu-1']).affinity!.nodeAffinity!.requiredDuringSchedulingIgnoredDuringExecution;
+  expect(terms!.nodeSelectorTerms).toEqual([
     { matchExpressions: [{ key: 'topology.kubernetes.io/region', operator: 'In', values: ['eu-1', 'eu-2'] }] },
   ]);
 });
 
 it("the database is in directory data of its PVC, as in 0.1.0, and outside the official images' VOLUME", () => {
-  const [{ volumeMounts }] = postgresStatefulSet(frame, database).spec.template.spec.containers;
-  const claim = volumeMounts.find(({ name }: { name: string }) => name === 'data');
+  const { volumeMounts } = postgresStatefulSet(frame, database).spec.template.spec.containers[0]!;
+  const claim = volumeMounts!.find(({ name }) => name === 'data')!;
   expect(claim).not.toHaveProperty('subPath');
-  expect((postgresConfigMap(frame).data as Record<string, string>)['start.sh']).toContain(
-    `\ndata=${claim.mountPath}/data\n`,
-  );
+  expect(postgresConfigMap(frame).data!['start.sh']).toContain(`\ndata=${claim.mountPath}/data\n`);
   // The VOLUME is /var/lib/postgresql/data up to version 17, and /var/lib/postgresql from 18.
   expect(claim.mountPath).not.toMatch(/^\/var(\/|$)/);
 });

@@ -1,6 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   ACCOUNTS_FILE,
   accountsDocument,
@@ -13,7 +13,7 @@ import { type SignerFrame, signerLabels } from '../frame.ts';
 /**
  * Builds ConfigMap `<signer>-policies`. It is mounted as a directory so that gateways see changes without a restart.
  */
-export function policiesConfigMap(frame: SignerFrame, { policies, keys }: HsmSigner['spec']): KubeObject {
+export function policiesConfigMap(frame: SignerFrame, { policies, keys }: HsmSigner['spec']): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

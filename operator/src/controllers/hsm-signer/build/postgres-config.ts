@@ -1,5 +1,5 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
@@ -125,7 +125,7 @@ exec postgres -D "$data" -c config_file=${postgresPaths.config}/postgresql.conf
 /**
  * Builds ConfigMap `<signer>-postgres` with the settings, authentication rules and start script. It holds no secrets.
  */
-export function postgresConfigMap(frame: SignerFrame): KubeObject {
+export function postgresConfigMap(frame: SignerFrame): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

@@ -40,7 +40,7 @@ const asInPod = { ...user, cwd: '/', env: { PATH: `${binaries}:/usr/bin:/bin` } 
 interface Caller {
   /** Common name of the client certificate. */
   readonly certificate: string;
-  readonly issuer?: 'own' | 'stranger';
+  readonly issuer?: 'own' | 'other';
   readonly role?: string;
   readonly database?: string;
   readonly mode?: 'verify-full' | 'disable';
@@ -102,7 +102,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       dnsNames: ['localhost'],
       usages: ['server'],
     });
-    const config = postgresConfigMap(frameOf(signer())).data as Record<string, string>;
+    const config = postgresConfigMap(frameOf(signer())).data!;
     const moved = (text: string) =>
       Object.values(postgresPaths)
         .sort((a, b) => b.length - a.length)
@@ -179,8 +179,8 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     const plan = { image: 'postgres:15', storage: { size: '1Gi' }, deletionPolicy: 'Retain', regions: [] } as const;
     const [container] = postgresStatefulSet(frameOf(signer()), plan).spec.template.spec.containers;
     const here: Record<string, string> = { [postgresPaths.run]: place(postgresPaths.run), 5432: String(port) };
-    for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe']) {
-      const [program, ...args] = (container[probe].exec.command as string[]).map((word) => here[word] ?? word);
+    for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe'] as const) {
+      const [program, ...args] = container![probe]!.exec!.command!.map((word) => here[word] ?? word);
       await expect(run(program!, args, asInPod)).resolves.toEqual({ stdout: '', stderr: '' });
     }
   });
@@ -188,7 +188,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
   it.each<[string, Caller]>([
     ["a node's certificate from the same CA, even if the node is named signer", { certificate: 'signer' }],
     ["another signer's certificate", { certificate: databaseCommonName('bravo-signer') }],
-    ['a certificate from another CA', { ...own, issuer: 'stranger' }],
+    ['a certificate from another CA', { ...own, issuer: 'other' }],
     ['the right certificate as superuser', { ...own, role: 'postgres', database: 'postgres' }],
     ['a connection without TLS', { ...own, mode: 'disable' }],
   ])('refuses %s', async (_, caller) => {

@@ -1,5 +1,5 @@
 import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Container, NetworkPolicy, Service, StatefulSet, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { podAffinity } from '../../../domain/workload/affinity.ts';
 import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
@@ -22,7 +22,7 @@ export interface PostgresPlan {
 /** Pod annotation that changes the pod template whenever the settings change. */
 const CONFIG_ANNOTATION = 'quorum-operator.io/config-hash';
 
-function head(frame: SignerFrame, apiVersion: string, kind: string) {
+function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind) {
   return {
     apiVersion,
     kind,
@@ -33,7 +33,7 @@ function head(frame: SignerFrame, apiVersion: string, kind: string) {
   };
 }
 
-export function postgresService(frame: SignerFrame): KubeObject {
+export function postgresService(frame: SignerFrame): Service {
   return manifest(head(frame, 'v1', 'Service'), {
     spec: {
       type: 'ClusterIP',
@@ -44,7 +44,7 @@ export function postgresService(frame: SignerFrame): KubeObject {
 }
 
 /** Builds NetworkPolicy `<signer>-postgres`, which allows ingress only from this signer's gateways, and no egress. */
-export function postgresNetworkPolicy(frame: SignerFrame): KubeObject {
+export function postgresNetworkPolicy(frame: SignerFrame): NetworkPolicy {
   const doors = podsHere({ [labels.signer]: frame.name });
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
     spec: policySpec(signerSelector(frame, 'postgres'), [{ port: ports.postgres, peers: [doors] }], []),
@@ -55,7 +55,7 @@ export function postgresNetworkPolicy(frame: SignerFrame): KubeObject {
  * Builds StatefulSet `<signer>-postgres` (Development only) with one server and one volume. It uses `OnDelete`, so this
  * controller decides when the pod restarts.
  */
-export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): KubeObject {
+export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): StatefulSet {
   const podLabels = signerLabels(frame, 'postgres');
   const config = shortHash(stableJson(postgresConfigMap(frame).data));
   return manifest(head(frame, 'apps/v1', 'StatefulSet'), {
@@ -83,7 +83,7 @@ export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): Kub
   });
 }
 
-function container(plan: PostgresPlan): Record<string, unknown> {
+function container(plan: PostgresPlan): Container {
   // Without a user name, libpq looks the uid up in /etc/passwd and makes no attempt if it is absent.
   const server = ['--host', postgresPaths.run, '--port', String(ports.postgres), '-U', DATABASE_USER];
   const ready = ['pg_isready', '--quiet', ...server];
@@ -123,7 +123,7 @@ function container(plan: PostgresPlan): Record<string, unknown> {
   };
 }
 
-function volumes(frame: SignerFrame): Record<string, unknown>[] {
+function volumes(frame: SignerFrame): Volume[] {
   return [
     { name: 'config', configMap: { name: objectNames.postgres(frame.name), defaultMode: 0o444 } },
     // Secret files belong to root and the pod's group. Postgres accepts such a key file with a mode up to 0640.
@@ -134,7 +134,7 @@ function volumes(frame: SignerFrame): Record<string, unknown>[] {
   ];
 }
 
-function dataClaim(plan: PostgresPlan): Record<string, unknown> {
+function dataClaim(plan: PostgresPlan): NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number] {
   return {
     metadata: { name: 'data' },
     spec: {

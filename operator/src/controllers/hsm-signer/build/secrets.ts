@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
@@ -16,7 +16,7 @@ export function generatePin(): string {
  * Builds Secret `<signer>-pin`, which is created once and never overwritten. Like the token, it outlives the HsmSigner
  * unless `deletionPolicy` is Delete.
  */
-export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): KubeObject {
+export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): Secret {
   return manifest(
     {
       apiVersion: 'v1',
@@ -32,7 +32,7 @@ export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): 
 }
 
 /** Builds the empty Secret `<signer>-token`. The token Job may patch this Secret but cannot create any. */
-export function tokenSecret(frame: SignerFrame): KubeObject {
+export function tokenSecret(frame: SignerFrame): Secret {
   return manifest(
     {
       apiVersion: 'v1',

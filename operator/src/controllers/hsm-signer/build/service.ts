@@ -1,10 +1,10 @@
 import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
 /** Builds Service `<signer>`, which selects all ready signing gateways so that no client depends on one node. */
-export function signerService(frame: SignerFrame): KubeObject {
+export function signerService(frame: SignerFrame): Service {
   return manifest(
     {
       apiVersion: 'v1',
@@ -29,7 +29,7 @@ export function signerService(frame: SignerFrame): KubeObject {
  * Builds Service `<signer>-ops` for the ops ports of all signing gateways, ready or not. Tessera has its keys unsealed
  * there, and a node is not ready until its Tessera is. The Service is headless so that a client can try each gateway.
  */
-export function signerOpsService(frame: SignerFrame): KubeObject {
+export function signerOpsService(frame: SignerFrame): Service {
   return manifest(
     {
       apiVersion: 'v1',

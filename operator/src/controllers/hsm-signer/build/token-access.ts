@@ -1,5 +1,5 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { NetworkPolicy, Role, RoleBinding, ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type PolicyRule, peersOfHost, policySpec } from '../../../domain/workload/network-policy.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
@@ -7,7 +7,7 @@ import type { ApiServerAddress } from '../observation.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-function head(frame: SignerFrame, apiVersion: string, kind: string) {
+function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind) {
   return {
     apiVersion,
     kind,
@@ -19,12 +19,12 @@ function head(frame: SignerFrame, apiVersion: string, kind: string) {
 }
 
 /** Builds ServiceAccount `<signer>-token` for the token Job. Its API token is not mounted automatically. */
-export function tokenServiceAccount(frame: SignerFrame): KubeObject {
+export function tokenServiceAccount(frame: SignerFrame): ServiceAccount {
   return manifest(head(frame, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
 }
 
 /** Builds Role `<signer>-token`, which may read and patch only the token Secret. */
-export function tokenRole(frame: SignerFrame): KubeObject {
+export function tokenRole(frame: SignerFrame): Role {
   return manifest(head(frame, `${RBAC}/v1`, 'Role'), {
     rules: [
       {
@@ -37,7 +37,7 @@ export function tokenRole(frame: SignerFrame): KubeObject {
   });
 }
 
-export function tokenRoleBinding(frame: SignerFrame): KubeObject {
+export function tokenRoleBinding(frame: SignerFrame): RoleBinding {
   const name = objectNames.token(frame.name);
   return manifest(head(frame, `${RBAC}/v1`, 'RoleBinding'), {
     roleRef: { apiGroup: RBAC, kind: 'Role', name },
@@ -53,7 +53,7 @@ export function tokenNetworkPolicy(
   frame: SignerFrame,
   apiServer: readonly ApiServerAddress[],
   hsm: readonly PolicyRule[],
-): KubeObject {
+): NetworkPolicy {
   const server = apiServer.map(
     ({ address, port }): PolicyRule => ({ peers: address ? peersOfHost(address) : [], anyPeer: !address, port }),
   );

@@ -1,7 +1,7 @@
 import { objectNames, uids } from '@quorum-operator/common/base/names.ts';
 import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
 import { EXIT_LOGINS_NOT_SEPARATED, EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { ConfigMap, Container, EnvVar, Job, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { type ModulePlan, moduleFile, moduleMounts, moduleVolumes } from '../../../domain/gateway/module.ts';
 import { jobInitContainers } from '../../../domain/gateway/module-containers.ts';
 import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
@@ -83,7 +83,7 @@ function tokenName({ label, serial }: TokenName): { label: string; serial?: stri
 }
 
 /** Builds ConfigMap `<signer>-token` with the Job's configuration. */
-export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): KubeObject {
+export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
@@ -104,7 +104,7 @@ export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): KubeObject 
  * The Job is created, not applied, because a Job's template is immutable. Reruns leave existing keys unchanged. A
  * rejected PIN fails the Job without retries, because tokens lock after a few wrong PINs.
  */
-export function tokenJob(frame: SignerFrame, plan: TokenPlan): KubeObject {
+export function tokenJob(frame: SignerFrame, plan: TokenPlan): Job {
   const labels = signerLabels(frame, 'signer-token');
   return manifest(
     {
@@ -153,7 +153,7 @@ export function tokenJob(frame: SignerFrame, plan: TokenPlan): KubeObject {
   );
 }
 
-function container(frame: SignerFrame, plan: TokenPlan): Record<string, unknown> {
+function container(frame: SignerFrame, plan: TokenPlan): Container {
   const { environment } = plan.module;
   return {
     name: 'token-init',
@@ -162,7 +162,7 @@ function container(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>
     command: hardenedCommand('/usr/local/bin/node'),
     args: ['/app/main.mjs', 'token-init', '--config', `${paths.config}/config.json`],
     ...(Object.keys(environment).length > 0
-      ? { env: Object.entries(environment).map(([name, value]) => ({ name, value })) }
+      ? { env: Object.entries(environment).map(([name, value]): EnvVar => ({ name, value })) }
       : {}),
     securityContext: containerSecurityContext(uids.sidecar),
     resources: containerResources('init', frame.environment),
@@ -177,7 +177,7 @@ function container(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>
   };
 }
 
-function volumes(frame: SignerFrame, plan: TokenPlan): Record<string, unknown>[] {
+function volumes(frame: SignerFrame, plan: TokenPlan): Volume[] {
   return [
     { name: 'config', configMap: { name: objectNames.token(frame.name), defaultMode: 0o444 } },
     ...moduleVolumes(plan.module),

@@ -1,6 +1,15 @@
 import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { DoorConfigInput, OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type {
+  Affinity,
+  ConfigMap,
+  Deployment,
+  NetworkPolicy,
+  PodAffinityTerm,
+  PodDisruptionBudget,
+  PodSpec,
+  Secret,
+} from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../../domain/directory/directory.ts';
 import {
   DOOR_CONFIG_LABEL,
@@ -66,7 +75,7 @@ export interface DeploymentAccess {
   readonly hsm: readonly PolicyRule[];
 }
 
-function head(frame: SignerFrame, apiVersion: string, kind: string, name = frame.name) {
+function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind, name = frame.name) {
   const { namespace, owner } = frame;
   return { apiVersion, kind, name, namespace, labels: signerLabels(frame, 'signer'), owner };
 }
@@ -79,7 +88,7 @@ export function doorsConfigMap(
   frame: SignerFrame,
   doors: readonly OtherDoor[],
   directory: MemberDirectory | undefined,
-): KubeObject {
+): ConfigMap {
   return manifest(head(frame, 'v1', 'ConfigMap', objectNames.doors(frame.name)), {
     data: { [DOORS_KEY]: doorsJson(doors), ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}) },
   });
@@ -89,7 +98,7 @@ export function doorsConfigMap(
  * Builds the immutable Secret `<signer>-door-<hash>`, so a new configuration changes the pod template. These gateways
  * observe the ledger for the organization, because only they have its database.
  */
-export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): KubeObject {
+export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): Secret {
   const config = doorConfig({ ...frame, role: 'Member' }, plan);
   const own: DoorConfigInput = {
     ...config,
@@ -110,7 +119,7 @@ export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): KubeObject
 }
 
 /** Builds Deployment `<signer>`, which runs signing gateways without geth. */
-export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): KubeObject {
+export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): Deployment {
   const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
   return manifest(head(frame, 'apps/v1', 'Deployment'), {
     spec: {
@@ -125,7 +134,7 @@ export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorS
   });
 }
 
-function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): Record<string, unknown> {
+function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): PodSpec {
   // The gateway is the pod's main container here, not a native sidecar.
   const { restartPolicy: _, ...container } = sidecarContainer({
     name: 'door',
@@ -165,15 +174,13 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): 
 }
 
 /** Spreads the pods across Kubernetes nodes. This is required in Production and preferred in Development. */
-function affinity(frame: SignerFrame, regions: readonly string[]): Record<string, unknown> {
-  const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions }) as {
-    affinity?: { nodeAffinity?: unknown };
-  };
-  const term = {
+function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
+  const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions });
+  const term: PodAffinityTerm = {
     topologyKey: 'kubernetes.io/hostname',
     labelSelector: { matchLabels: signerSelector(frame, 'signer') },
   };
-  const podAntiAffinity =
+  const podAntiAffinity: Affinity['podAntiAffinity'] =
     frame.environment === 'Production'
       ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
       : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] };
@@ -184,7 +191,7 @@ function affinity(frame: SignerFrame, regions: readonly string[]): Record<string
  * Builds NetworkPolicy `<signer>`. Clients may reach the gateway, and egress is limited to the organization's node
  * gateways, the database and the HSM.
  */
-export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): KubeObject {
+export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): NetworkPolicy {
   const clients = access.clients.map((client) => podsIn(client.namespace, client.podLabels));
   const nodes = podsHere({ [labels.component]: 'node', [labels.organization]: frame.organization });
   // Tessera pods call the signer to unseal their keys.
@@ -207,7 +214,7 @@ export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess
 }
 
 /** Lets a drain evict one pod at a time. */
-export function signerDisruptionBudget(frame: SignerFrame): KubeObject {
+export function signerDisruptionBudget(frame: SignerFrame): PodDisruptionBudget {
   return manifest(head(frame, 'policy/v1', 'PodDisruptionBudget'), {
     spec: { maxUnavailable: 1, selector: { matchLabels: signerSelector(frame, 'signer') } },
   });

@@ -72,12 +72,17 @@ export async function applyDeployment(
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
 
-function apply(deps: ChildDeps, type: ResourceType, manifest: KubeObject) {
+function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: NoInfer<T>) {
   return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
 }
 
-function cached(deps: ChildDeps, type: ResourceType, namespace: string, name: string): KubeObject | null {
-  return deps.informers.of<KubeObject>(type).get({ namespace, name }) ?? null;
+function cached<T extends KubeObject>(
+  deps: ChildDeps,
+  type: ResourceType<T>,
+  namespace: string,
+  name: string,
+): T | null {
+  return deps.informers.of(type).get({ namespace, name }) ?? null;
 }
 
 /**
@@ -94,7 +99,7 @@ async function removeOldConfigurations(
   // Until the Deployment is cached, no Secret is known to be unused.
   if (!live) return;
   const old = deps.informers
-    .of<KubeObject>(SECRETS)
+    .of(SECRETS)
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
     .filter(({ metadata }) => metadata.labels?.[labels.component] === 'signer' && metadata.labels[DOOR_CONFIG_LABEL])
@@ -119,7 +124,7 @@ async function removeDeployment(deps: ChildDeps, { namespace, name, owner }: Sig
     [SECRETS, objectNames.tls(name)],
     [SECRETS, objectNames.issuers(name)],
   ] as const) {
-    const object = cached(deps, type, namespace, child);
+    const object = cached<KubeObject>(deps, type, namespace, child);
     if (object?.metadata.uid) await deps.client.delete(type, { namespace, name: child }, { uid: object.metadata.uid });
   }
 }

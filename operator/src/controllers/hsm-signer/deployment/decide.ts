@@ -1,5 +1,5 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Deployment } from '@quorum-operator/common/kube/manifests.ts';
 import { isProvisional } from '../../../domain/consensus/genesis-use.ts';
 import { issuerFinding } from '../../../domain/gateway/issuer-status.ts';
 import type { Finding } from '../../../domain/reasons/hsm-signer.ts';
@@ -57,13 +57,9 @@ export function podsVerdict({ signer, pods }: SignerObservation): Verdict | unde
   return { kind: 'progressing', reason: reasons.SignersStarting, message };
 }
 
-function counts(deployment: KubeObject | undefined): { wanted: number; ready: number; settled: boolean } {
-  const { replicas = 2 } = (deployment?.spec ?? {}) as { replicas?: number };
-  const status = (deployment?.status ?? {}) as {
-    observedGeneration?: number;
-    readyReplicas?: number;
-    updatedReplicas?: number;
-  };
+function counts(deployment: Deployment | undefined): { wanted: number; ready: number; settled: boolean } {
+  const replicas = deployment?.spec.replicas ?? 2;
+  const status = deployment?.status ?? {};
   const ready = status.readyReplicas ?? 0;
   const settled =
     (status.observedGeneration ?? 0) >= (deployment?.metadata.generation ?? 1) &&

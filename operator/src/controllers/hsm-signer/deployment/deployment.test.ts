@@ -1,5 +1,14 @@
 import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type {
+  ConfigMap,
+  Deployment,
+  NetworkPolicy,
+  Pod,
+  PodDisruptionBudget,
+  Secret,
+  Service,
+} from '@quorum-operator/common/kube/manifests.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { knownStatus, made, observation, signer } from '../../../../test/hsm-signer/fixtures.ts';
 import {
@@ -55,7 +64,9 @@ const placed = (changes: Partial<SignerObservation> = {}, more: Record<string, u
     ...changes,
   });
 
-function manifests(of: SignerObservation): KubeObject[] {
+function manifests(
+  of: SignerObservation,
+): [Service, NetworkPolicy, PodDisruptionBudget, ConfigMap, Secret, Deployment] {
   const frame = frameOf(of.signer);
   const plan = deploymentPlanOf(of);
   const secret = signerDoorSecret(frame, plan.door);
@@ -71,19 +82,20 @@ function manifests(of: SignerObservation): KubeObject[] {
 
 it("signer pods run the module's daemon, and their gateways inspect its process", () => {
   const module = { image: 'vendor:1', path: '/opt/vendor/module.so', daemon: { command: ['daemon'] } };
-  const [secret, pods] = manifests(placed({}, { module, token: { pinSecretRef: { name: 'pins' } } })).slice(-2);
-  expect(pods?.spec.template.spec.initContainers).toMatchObject([{ name: 'hsm-module' }, { name: 'hsm-daemon' }]);
-  const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret?.data['door.json'], 'base64').toString()));
+  const [, , , , secret, pods] = manifests(placed({}, { module, token: { pinSecretRef: { name: 'pins' } } }));
+  expect(pods.spec.template.spec.initContainers).toMatchObject([{ name: 'hsm-module' }, { name: 'hsm-daemon' }]);
+  const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
   expect(config.evidence.processes).toContainEqual({ container: 'hsm-daemon', uid: 10006 });
 });
 
-const deployment = (status: object): KubeObject => ({
-  apiVersion: 'apps/v1',
-  kind: 'Deployment',
-  metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 2 },
-  spec: { replicas: 2 },
-  status,
-});
+const deployment = (status: Deployment['status']) =>
+  partial<Deployment>({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 2 },
+    spec: { replicas: 2 },
+    status,
+  });
 
 describe('a signer with placement Deployment', () => {
   it('has manifests that match the golden file', async () => {
@@ -93,17 +105,16 @@ describe('a signer with placement Deployment', () => {
   });
 
   it('has a valid gateway configuration with a signer and no geth or Tessera', () => {
-    const [secret] = manifests(placed()).filter(({ kind }) => kind === 'Secret');
-    const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret!.data['door.json'], 'base64').toString()));
+    const [, , , , secret] = manifests(placed());
+    const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
     expect(config).toMatchObject({ node: { role: 'Signer' }, upstream: null, signer: { name: 'alpha-signer' } });
     expect(config.tessera).toBeUndefined();
   });
 
   it('is selected by its Service, and has egress only to gateways and the database', () => {
-    const objects = manifests(placed());
-    const kind = (name: string) => objects.find((object) => object.kind === name)!;
-    expect(kind('Deployment').spec.template.metadata.labels).toMatchObject(kind('Service').spec.selector);
-    const to = kind('NetworkPolicy').spec.egress.map((rule: { ports: { port: number }[] }) => rule.ports[0]?.port);
+    const [service, policy, , , , pods] = manifests(placed());
+    expect(pods.spec.template.metadata!.labels).toMatchObject(service.spec.selector!);
+    const to = policy.spec.egress!.map((rule) => rule.ports![0]?.port);
     expect(to).toEqual([8443, 5432]);
   });
 
@@ -111,8 +122,7 @@ describe('a signer with placement Deployment', () => {
     const segmented = demoConsortium({
       organizations: organizations.map((name) => ({ name, transactionManagers: 'Namespace' })),
     });
-    const from = (of: SignerObservation) =>
-      JSON.stringify(manifests(of).find(({ kind }) => kind === 'NetworkPolicy')!.spec.ingress);
+    const from = (of: SignerObservation) => JSON.stringify(manifests(of)[1].spec.ingress);
     expect(from(placed({ consortium: segmented }))).toContain('demo-alpha-tessera');
     expect(from(placed())).not.toContain('demo-alpha-tessera');
   });
@@ -121,7 +131,7 @@ describe('a signer with placement Deployment', () => {
     const term = (environment: string) => {
       const frame = { ...frameOf(placed().signer), environment: environment as 'Production' };
       const plan = deploymentPlanOf(placed());
-      return signerDeployment(frame, plan, 'x').spec.template.spec.affinity.podAntiAffinity;
+      return signerDeployment(frame, plan, 'x').spec.template.spec.affinity!.podAntiAffinity!;
     };
     expect(Object.keys(term('Production'))).toEqual(['requiredDuringSchedulingIgnoredDuringExecution']);
     expect(Object.keys(term('Development'))).toEqual(['preferredDuringSchedulingIgnoredDuringExecution']);
@@ -157,7 +167,12 @@ describe('a signer with placement Deployment', () => {
   it('reports the error of a gateway in a crash loop, also while it runs briefly', () => {
     const lastState = { terminated: { exitCode: 1, message: 'cannot read the door configuration\n' } };
     const containerStatuses = [{ name: 'door', ready: false, restartCount: 3, state: { running: {} }, lastState }];
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'signer-1' }, status: { containerStatuses } };
+    const pod = partial<Pod>({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'signer-1' },
+      status: { containerStatuses },
+    });
     expect(podsVerdict(placed({ pods: { ...reading, pods: [pod] } }))).toMatchObject({
       reason: 'SignersFailing',
       message: expect.stringMatching(/signer-1.*door.*CrashLoopBackOff.*code 1.*cannot read the door configuration$/),

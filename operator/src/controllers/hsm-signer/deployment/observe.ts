@@ -1,5 +1,4 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, DEPLOYMENTS, PODS } from '@quorum-operator/common/kube/resources.ts';
@@ -20,11 +19,12 @@ export async function readDeployment(
   if (signer.spec.placement !== 'Deployment' || !prepared) return undefined;
   const { name, namespace } = signer.metadata;
   const { consortiumRef, organization } = signer.spec;
-  const cached = (type: ResourceType, child: string) =>
-    deps.informers.of<KubeObject>(type).get({ namespace: namespace!, name: child });
-  const nodes = (deps.informers.of<KubeObject>(QUORUMNODES).list(namespace) as unknown as QuorumNode[]).filter(
-    ({ spec }) => spec.consortiumRef.name === consortiumRef.name,
-  );
+  const cached = <T extends KubeObject>(type: ResourceType<T>, child: string) =>
+    deps.informers.of(type).get({ namespace: namespace!, name: child });
+  const nodes = deps.informers
+    .of(QUORUMNODES)
+    .list(namespace)
+    .filter(({ spec }) => spec.consortiumRef.name === consortiumRef.name);
   return {
     genesis: readGenesis(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
     issuers: await readIssuers(deps, signer, signerIssuers(signer)),
@@ -32,7 +32,7 @@ export async function readDeployment(
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
     deployment: cached(DEPLOYMENTS, name),
     pods: deps.informers
-      .of<KubeObject>(PODS)
+      .of(PODS)
       .list(namespace)
       .filter(({ metadata }) => metadata.labels?.[labels.signer] === name),
   };

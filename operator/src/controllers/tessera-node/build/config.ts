@@ -1,7 +1,7 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { CompanionConfigInput } from '@quorum-operator/common/contracts/companion-config.ts';
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
 import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
@@ -110,7 +110,7 @@ export const KEYS_FILE = 'keys.json';
  * container mounts only its own files. A new configuration has a new name, and so restarts the pod. The Secret holds no
  * Tessera key and no password.
  */
-export function configSecret(frame: TesseraFrame, plan: TesseraPlan): KubeObject {
+export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
   const client = plan.database.kind === 'postgres' ? plan.database.client : undefined;
   const texts: Record<string, string> = {
     'config.json': stableJson(tesseraConfig(frame, plan)),
@@ -140,8 +140,8 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): KubeObject
 }
 
 /** Returns the files of the configuration Secret that the Tessera container mounts. */
-export function tesseraFiles(configuration: KubeObject): string[] {
-  return Object.keys(configuration.data as Record<string, string>)
+export function tesseraFiles(configuration: Secret): string[] {
+  return Object.keys(configuration.data ?? {})
     .filter((file) => file !== COMPANION_FILE && file !== KEYS_FILE)
     .sort();
 }

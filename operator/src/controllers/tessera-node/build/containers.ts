@@ -1,4 +1,5 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import type { Container, EnvVar, Probe, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
 import { VAULT_FOLDER, vaultKinds } from '../../../domain/tessera/vaults.ts';
@@ -38,7 +39,7 @@ function secretVariables(plan: TesseraPodPlan): string[] {
   return [...credentials, ...stores];
 }
 
-export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   const folder = plan.password ? tesseraPaths.keyFiles : tesseraPaths.config;
   const variables = vaultKinds(plan.vaults).flatMap(({ variables: all }) => Object.entries(all));
   return {
@@ -59,7 +60,7 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Rec
       { name: 'TESSERA_CLIENT_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
       // Tessera expects the path of a file here, not the secret itself (see its class EnvironmentVariables).
       ...(plan.password ? [{ name: 'TESSERA_CONFIG_SECRET', value: `${tesseraPaths.keyFiles}/master-secret` }] : []),
-      ...variables.map(([name, value]) => ({ name, value })),
+      ...variables.map(([name, value]): EnvVar => ({ name, value })),
     ],
     securityContext: containerSecurityContext(uids.tessera),
     resources: containerResources('tessera', frame.environment, plan.resources),
@@ -92,8 +93,8 @@ export const START_SECONDS = 180;
  * Probes go through the Tessera sidecar, because the kubelet has no client certificate. Readiness also requires keys
  * and the database.
  */
-function probes(): Record<string, unknown> {
-  const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
+function probes(): Pick<Container, 'startupProbe' | 'readinessProbe' | 'livenessProbe'> {
+  const probe = (path: string, periodSeconds: number, failureThreshold: number): Probe => ({
     httpGet: { path, port: ports.probes },
     periodSeconds,
     timeoutSeconds: 3,
@@ -106,14 +107,16 @@ function probes(): Record<string, unknown> {
   };
 }
 
-function vaultMounts(plan: TesseraPodPlan) {
+function vaultMounts(plan: TesseraPodPlan): VolumeMount[] {
   const kinds = vaultKinds(plan.vaults);
   const names = kinds.flatMap(({ type, stores }) => [type.toLowerCase(), ...stores.map(({ file }) => file)]);
-  return names.map((name) => ({ name: `vault-${name}`, mountPath: `${VAULT_FOLDER}/${name}`, readOnly: true }));
+  return names.map(
+    (name): VolumeMount => ({ name: `vault-${name}`, mountPath: `${VAULT_FOLDER}/${name}`, readOnly: true }),
+  );
 }
 
 /** Builds the init container that writes keys and credentials to memory. Only this container mounts the key Secrets. */
-export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   return initSidecarContainer({
     name: 'keys',
     command: 'tessera-keys',
@@ -124,11 +127,13 @@ export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record
       { name: 'keys-config', mountPath: keysPaths.config, readOnly: true },
       { name: 'tls', mountPath: keysPaths.tls, readOnly: true },
       { name: 'organization-ca', mountPath: keysPaths.organizationCa, readOnly: true },
-      ...plan.keys.map(({ name }) => ({
-        name: `key-${name}`,
-        mountPath: `${keysPaths.secrets}/${name}`,
-        readOnly: true,
-      })),
+      ...plan.keys.map(
+        ({ name }): VolumeMount => ({
+          name: `key-${name}`,
+          mountPath: `${keysPaths.secrets}/${name}`,
+          readOnly: true,
+        }),
+      ),
       ...(plan.password ? [{ name: 'database-password', mountPath: keysPaths.databasePassword, readOnly: true }] : []),
       { name: 'key-files', mountPath: tesseraPaths.keyFiles },
       { name: 'keys-tmp', mountPath: '/tmp' },
@@ -140,7 +145,7 @@ const DRIVER_FILE = 'postgresql.jar';
 const DRIVER_FOLDER = '/driver-volume';
 
 /** Builds the init container that copies the JDBC driver out of its image. */
-export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Record<string, unknown>[] {
+export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Container[] {
   if (!driver) return [];
   return [
     {
@@ -155,7 +160,7 @@ export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan)
   ];
 }
 
-export function companionContainer(frame: TesseraFrame, plan: TesseraPodPlan): Record<string, unknown> {
+export function companionContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   return sidecarContainer({
     name: 'companion',
     image: plan.images.sidecar,

@@ -1,4 +1,4 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 
@@ -8,7 +8,12 @@ import { manifest } from '../../../domain/workload/manifest.ts';
  * @param open whether this Tessera has the eviction turn
  * @param stranded unschedulable pods, which count as unavailable and would use up the open budget
  */
-export function disruptionBudget(frame: TesseraFrame, replicas: number, open = false, stranded = 0): KubeObject {
+export function disruptionBudget(
+  frame: TesseraFrame,
+  replicas: number,
+  open = false,
+  stranded = 0,
+): PodDisruptionBudget {
   const { name, namespace, owner } = frame;
   return manifest(
     { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: frameLabels(frame), owner },

@@ -1,5 +1,5 @@
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import {
@@ -34,7 +34,7 @@ export interface TesseraAccess {
  * the database or backup Jobs, the gateways that unseal keys, and the vault. The Consortium's namespace policy allows
  * DNS. NTP is not needed, because pods use the host's clock.
  */
-export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): KubeObject {
+export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): NetworkPolicy {
   const { name, namespace, owner } = frame;
   const managers = consortiumPods(frame.consortium, 'tessera');
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];

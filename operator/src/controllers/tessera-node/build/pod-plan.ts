@@ -1,6 +1,6 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
+import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
 import type { DatabasePods } from '../../../domain/workload/database-pods.ts';
-import type { ResourceRequirements } from '../../../domain/workload/resources.ts';
 import type { HostAlias } from '../observation.ts';
 import type { PayloadAccess } from '../payloads.ts';
 

@@ -1,5 +1,5 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
@@ -19,7 +19,7 @@ interface ExternalWay {
  * matches Tessera's URL, because in-cluster peers use the same URL through the cluster IP. Type Address gets only a
  * cluster IP, and the user routes the address to it or to the pod.
  */
-export function externalTesseraService(frame: TesseraFrame, { type, nodePort, sources }: ExternalWay): KubeObject {
+export function externalTesseraService(frame: TesseraFrame, { type, nodePort, sources }: ExternalWay): Service {
   const { namespace, owner, external } = frame;
   const name = objectNames.externalPeerService(frame.name);
   const port = external?.port ?? ports.tesseraPeer;
@@ -42,7 +42,7 @@ export function externalTesseraService(frame: TesseraFrame, { type, nodePort, so
  * Builds Service `<tessera>`: P2P for other Tesseras, Q2T for the organization's nodes, and the sidecar's ops port for
  * monitoring.
  */
-export function tesseraService(frame: TesseraFrame): KubeObject {
+export function tesseraService(frame: TesseraFrame): Service {
   const { name, namespace, owner } = frame;
   return manifest(
     {

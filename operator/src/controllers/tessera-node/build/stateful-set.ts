@@ -1,5 +1,5 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { podAffinity } from '../../../domain/workload/affinity.ts';
@@ -21,7 +21,7 @@ const SURGE_ANNOTATION = 'quorum-operator.io/surge-since';
  * Builds StatefulSet `<tessera>`. It uses `OnDelete`, so only the operator replaces pods. It has a volume only for an
  * embedded database.
  */
-export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): KubeObject {
+export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): StatefulSet {
   const { name, namespace, owner } = frame;
   const annotations = {
     [CERTIFICATE_ANNOTATION]: plan.certificateFingerprint,
@@ -68,7 +68,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): K
 }
 
 /** Adds a temporary second pod to a single-replica StatefulSet, to serve while the first restarts. */
-export function withSurge(statefulSet: KubeObject, since: Date | undefined): KubeObject {
+export function withSurge(statefulSet: StatefulSet, since: Date | undefined): StatefulSet {
   if (!since) return statefulSet;
   const { metadata, spec } = statefulSet;
   const annotations = { ...metadata.annotations, [SURGE_ANNOTATION]: since.toISOString() };
@@ -76,12 +76,15 @@ export function withSurge(statefulSet: KubeObject, since: Date | undefined): Kub
 }
 
 /** Returns when the temporary second pod was added, or undefined if there is none. */
-export function surgeSince(statefulSet: KubeObject | undefined): Date | undefined {
+export function surgeSince(statefulSet: StatefulSet | undefined): Date | undefined {
   const since = new Date(statefulSet?.metadata.annotations?.[SURGE_ANNOTATION] ?? '');
   return Number.isNaN(since.getTime()) ? undefined : since;
 }
 
-function dataClaim(frame: TesseraFrame, storage: NonNullable<TesseraPodPlan['storage']>): Record<string, unknown> {
+function dataClaim(
+  frame: TesseraFrame,
+  storage: NonNullable<TesseraPodPlan['storage']>,
+): NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number] {
   return {
     metadata: { name: 'data', labels: frameLabels(frame) },
     spec: {

@@ -1,11 +1,10 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { vaultKinds } from '../../../domain/tessera/vaults.ts';
 import { SECRET_MODE } from '../../../domain/workload/security.ts';
 import { KEYS_FILE } from './config.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
-
-type Volume = Record<string, unknown>;
 
 function secret(name: string, secretName: string, files?: Readonly<Record<string, string>>): Volume {
   return {
