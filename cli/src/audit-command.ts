@@ -1,4 +1,4 @@
-import { keysOfSigner, renderAudit, verifyAuditFile } from './audit.ts';
+import { readSignerKeys, renderAudit, verifyAuditFile } from './audit.ts';
 import { command, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 
@@ -31,7 +31,7 @@ Permissions: none. With --signer, get on hsmsigners in the signer's namespace.`,
     if (action !== 'verify' || file === undefined) {
       throw new Error('usage: kubectl quorum audit verify FILE --public-key 0x04…');
     }
-    const known = values.signer === undefined ? [] : await keysOfSigner(cluster(values), values.signer);
+    const known = values.signer === undefined ? [] : await readSignerKeys(cluster(values), values.signer);
     const report = await verifyAuditFile({
       file,
       publicKeys: [...values['public-key'], ...known],

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import { KEY, TestLog } from '@quorum-operator/signer-sidecar/test/audit/audit-fixture.ts';
 import { afterAll, expect, test } from 'vitest';
-import { keysOfSigner, renderAudit, verifyAuditFile } from './audit.ts';
+import { readSignerKeys, renderAudit, verifyAuditFile } from './audit.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-audit-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -105,7 +105,7 @@ test('reads keys from the HsmSigner status, with the service key first and no im
   };
   const get = async (_: unknown, key: { name: string }) => (key.name === 'alpha-signer' ? { status } : undefined);
   const client = { get } as never;
-  expect(await keysOfSigner(client, 'demo-alpha/alpha-signer')).toEqual(['0x04aa', '0x04bb']);
-  await expect(keysOfSigner(client, 'demo-alpha/other')).rejects.toThrow('HsmSigner demo-alpha/other');
-  await expect(keysOfSigner(client, 'alpha-signer')).rejects.toThrow('expected NAMESPACE/NAME');
+  expect(await readSignerKeys(client, 'demo-alpha/alpha-signer')).toEqual(['0x04aa', '0x04bb']);
+  await expect(readSignerKeys(client, 'demo-alpha/other')).rejects.toThrow('HsmSigner demo-alpha/other');
+  await expect(readSignerKeys(client, 'alpha-signer')).rejects.toThrow('expected NAMESPACE/NAME');
 });

@@ -43,7 +43,7 @@ export async function verifyAuditFile(given: VerifyArguments): Promise<AuditRepo
     since: since === undefined ? undefined : await readCheckpoint(since),
     anchors: await readAnchors(given),
   };
-  return verifyAudit(linesOf(file), options);
+  return verifyAudit(readLines(file), options);
 }
 
 /** Reads eth_getBlockByNumber (with transactions) or eth_getTransactionByHash responses, as JSON or JSON lines. */
@@ -53,24 +53,24 @@ async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArgumen
     throw new Error('--anchors needs --anchor-account, the address of the account that sends the anchor transactions');
   const accounts = new Set(anchorAccounts.map((address) => address.toLowerCase()));
   const text = await readFile(file, 'utf8');
-  let answers: unknown[];
+  let responses: unknown[];
   try {
-    answers = [JSON.parse(text)];
+    responses = [JSON.parse(text)];
   } catch {
     const lines = text.split('\n').filter((line) => line.trim() !== '');
     try {
-      answers = lines.map((line) => JSON.parse(line) as unknown);
+      responses = lines.map((line) => JSON.parse(line) as unknown);
     } catch (cause) {
       throw new Error(`${file} is damaged: it is neither JSON nor JSON lines`, { cause });
     }
   }
-  const found = findAnchors(answers, accounts);
+  const found = findAnchors(responses, accounts);
   if (found.length === 0) throw new Error(`${file} contains no anchor transaction from ${[...accounts].join(', ')}`);
   return found;
 }
 
 /** Splits at line feeds only, so that an added carriage return is detected as a change. */
-async function* linesOf(file: string): AsyncGenerator<string> {
+async function* readLines(file: string): AsyncGenerator<string> {
   // Open the file lazily: before iteration starts, the stream has no error listener.
   const input = file === '-' ? process.stdin.setEncoding('utf8') : createReadStream(file, 'utf8');
   let rest = '';
@@ -103,7 +103,7 @@ async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
  * used before the token existed. This trusts the live cluster; --public-key does not.
  * @param name `<namespace>/<name>`
  */
-export async function keysOfSigner(client: KubeClient, name: string): Promise<string[]> {
+export async function readSignerKeys(client: KubeClient, name: string): Promise<string[]> {
   const [namespace, signer, ...more] = name.split('/');
   if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: expected NAMESPACE/NAME`);
   const found = await client.get(HSMSIGNERS, { namespace, name: signer });

@@ -1,6 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { expect, it } from 'vitest';
-import { isCurrent, isProved, renderBackups } from './backup.ts';
+import { isCurrent, isVerified, renderBackups } from './backup.ts';
 
 const backup = (status: object, spec: object = {}) =>
   ({ metadata: { name: 'nightly', namespace: 'demo-alpha' }, spec, status }) as unknown as QuorumBackup;
@@ -37,7 +37,7 @@ it('reports an empty list, and counts a backup as current only by BackupsCurrent
 it('shows a backup with an untested snapshot as not verified', () => {
   const last = { name: 'nightly-1', size: 1, verified: false, untried: 'VolumeSnapshot nightly-1 of m: no volume' };
   const partly = backup({ lastBackup: last });
-  expect(isProved(partly)).toBe(false);
+  expect(isVerified(partly)).toBe(false);
   expect(renderBackups([partly])).toMatch(/nightly-1 +1 B +no /);
-  expect(isProved(backup({ lastBackup: { ...last, untried: undefined } }))).toBe(true);
+  expect(isVerified(backup({ lastBackup: { ...last, untried: undefined } }))).toBe(true);
 });

@@ -30,7 +30,7 @@ export function isCurrent({ status }: Pick<QuorumBackup, 'status'>): boolean {
 }
 
 /** Whether the last backup succeeded and its restore test skipped no part. */
-export function isProved({ status }: Pick<QuorumBackup, 'status'>): boolean {
+export function isVerified({ status }: Pick<QuorumBackup, 'status'>): boolean {
   return !status?.lastFailure && !status?.lastBackup?.untried;
 }
 
@@ -45,28 +45,28 @@ function size(bytes: number): string {
 }
 
 async function request(client: KubeClient, namespace: string, name: string): Promise<string> {
-  const asked = new Date().toISOString();
-  const change = { metadata: { annotations: { [REQUEST_ANNOTATION]: asked } } };
+  const requestedAt = new Date().toISOString();
+  const change = { metadata: { annotations: { [REQUEST_ANNOTATION]: requestedAt } } };
   const patched = await client.patch(QUORUMBACKUPS, { namespace, name }, change, { fieldManager: 'kubectl-quorum' });
   await warnIfStale(client, [patched]);
-  return asked;
+  return requestedAt;
 }
 
 /**
  * Polls until the requested backup has finished.
  * @throws Error on timeout, or when the QuorumBackup does not exist
  */
-async function finished(
+async function waitForBackup(
   client: KubeClient,
   key: { namespace: string; name: string },
-  asked: string,
+  requestedAt: string,
   seconds: number,
 ): Promise<QuorumBackup> {
   const end = performance.now() + seconds * 1000;
   for (;;) {
     const found = await client.get(QUORUMBACKUPS, key);
     if (!found) throw new Error(`QuorumBackup ${key.namespace}/${key.name} does not exist`);
-    if (found.status?.requestHandled === asked && !found.status.running) return found;
+    if (found.status?.requestHandled === requestedAt && !found.status.running) return found;
     if (performance.now() > end)
       throw new Error(
         `the backup has not finished after ${seconds} s: ${ready(found)?.message ?? 'the operator has not reported a status'}`,
@@ -119,17 +119,17 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
       }
       if (name === undefined || namespace === undefined || more.length > 0)
         throw new Error('usage: kubectl quorum backup NAME -n NAMESPACE');
-      const asked = await request(client, namespace, name);
+      const requestedAt = await request(client, namespace, name);
       if (!values.wait) {
         console.log(
           `Requested a backup from QuorumBackup ${namespace}/${name}. Follow it with kubectl quorum backup list.`,
         );
         return 0;
       }
-      const done = await finished(client, { namespace, name }, asked, seconds);
+      const done = await waitForBackup(client, { namespace, name }, requestedAt, seconds);
       if (output === 'json') console.log(JSON.stringify(done.status, null, 2));
       else console.log(ready(done)?.message ?? '');
-      return isProved(done) ? 0 : 1;
+      return isVerified(done) ? 0 : 1;
     } finally {
       await client.close();
     }

@@ -2,18 +2,18 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import { CHECKLISTREPORTS, CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import type { SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
-import { keysOfSigner } from './audit.ts';
+import { readSignerKeys } from './audit.ts';
 import { renderBrief } from './checklist/brief.ts';
 import { renderHtml } from './checklist/html.ts';
-import { renderVerified, sha256, signed, unsigned, verifyPage } from './checklist/signature.ts';
+import { renderVerified, sha256, signedFooter, unsignedFooter, verifyPage } from './checklist/signature.ts';
 import { renderMarkdown, renderText } from './checklist/text.ts';
-import { type ChecklistView, holds, STALE, viewOf } from './checklist/view.ts';
+import { buildView, type ChecklistView, passes, STALE } from './checklist/view.ts';
 import { command, oneOf, type Runnable, type ValuesOf } from './command-line.ts';
 import { readFreshness } from './freshness.ts';
 import { cluster } from './options.ts';
 import { listReadable } from './read.ts';
-import { DoorError } from './signer-door.ts';
-import { type DoorValues, gatewayOptions, withGateway } from './signer-options.ts';
+import { GatewayError } from './signer-door.ts';
+import { type GatewayValues, gatewayOptions, withGateway } from './signer-options.ts';
 
 const options = {
   '--control <ID>': ['Show only this control, or a group such as host', []],
@@ -56,17 +56,17 @@ Permissions: list on checklistreports. --sign needs access to the gateway (docs/
     const now = new Date();
     const { reports, stopped } = await read(values, name);
     const views = reports
-      .map((report) => viewOf(report, now, selection))
+      .map((report) => buildView(report, now, selection))
       .map((view) => ({ ...view, stale: view.stale ?? stopped }));
     if (output === 'html' && views.length > 1) {
       throw new Error(
         `an HTML report covers one Consortium. Name one of these: ${views.map(({ consortium }) => consortium).join(', ')}`,
       );
     }
-    const text = await rendered(views, output, values);
+    const text = await render(views, output, values);
     if (values.to === undefined) process.stdout.write(text);
     else await writeFile(values.to, text);
-    return values['exit-code'] && !views.every(holds) ? 1 : 0;
+    return values['exit-code'] && !views.every(passes) ? 1 : 0;
   },
 });
 
@@ -92,20 +92,22 @@ async function read(
   }
 }
 
-async function rendered(views: readonly ChecklistView[], output: string, values: Values): Promise<string> {
+async function render(views: readonly ChecklistView[], output: string, values: Values): Promise<string> {
   if (output === 'json') return `${JSON.stringify(views.length === 1 ? views[0] : views, null, 2)}\n`;
   if (output === 'markdown') return views.map(renderMarkdown).join('\n');
   if (output === 'text') return views.map(renderBrief).join('\n');
   if (output === 'wide') return views.map(renderText).join('\n');
   const page = renderHtml(views[0]!);
-  return `${page}${values.sign ? signed(await sign(sha256(page), values)) : unsigned}`;
+  return `${page}${values.sign ? signedFooter(await sign(sha256(page), values)) : unsignedFooter}`;
 }
 
-async function sign(digest: string, values: DoorValues): Promise<SignedReport> {
+async function sign(digest: string, values: GatewayValues): Promise<SignedReport> {
   try {
-    return await withGateway(values, (door) => door.call<SignedReport>('POST', '/v1/reports/sign', { sha256: digest }));
+    return await withGateway(values, (gateway) =>
+      gateway.call<SignedReport>('POST', '/v1/reports/sign', { sha256: digest }),
+    );
   } catch (error) {
-    if (error instanceof DoorError && error.reason === 'method_not_exposed') {
+    if (error instanceof GatewayError && error.reason === 'method_not_exposed') {
       throw new Error('this signer has no service token, so it cannot sign reports', { cause: error });
     }
     throw error;
@@ -120,8 +122,8 @@ async function verify([file, ...more]: string[], values: Values): Promise<number
   const { signer, namespace } = values;
   if ((signer === undefined) !== (namespace === undefined))
     throw new Error('--signer NAME and -n NAMESPACE must be given together');
-  const ofSigner = signer === undefined ? [] : await keysOfSigner(cluster(values), `${namespace}/${signer}`);
-  const found = verifyPage(await readFile(file), [...given, ...ofSigner]);
+  const signerKeys = signer === undefined ? [] : await readSignerKeys(cluster(values), `${namespace}/${signer}`);
+  const found = verifyPage(await readFile(file), [...given, ...signerKeys]);
   process.stdout.write(output === 'json' ? `${JSON.stringify(found, null, 2)}\n` : renderVerified(found));
   return found.ok ? 0 : 1;
 }

@@ -54,7 +54,7 @@ Permissions: access to the gateway (docs/route.md), get on quorumnodes in the na
   async run(values, [first, second], args) {
     if (args.length === 0) return INCOMPLETE;
     if (first === 'verify' && second !== undefined) return verify(second);
-    if (first === 'replay' && second !== undefined) return replayed(second, values);
+    if (first === 'replay' && second !== undefined) return runReplay(second, values);
     if (first === undefined || second !== undefined)
       throw new Error('usage: kubectl quorum export [replay | verify] DIRECTORY');
     await withSource(values, (source, node) => write(source, first, { ...values, node }, console.error));
@@ -63,9 +63,9 @@ Permissions: access to the gateway (docs/route.md), get on quorumnodes in the na
   },
 });
 
-async function replayed(path: string, { geth, datadir }: Values): Promise<number> {
+async function runReplay(path: string, { geth, datadir }: Values): Promise<number> {
   if (geth === undefined || datadir === undefined) throw new Error('replay needs --geth and --datadir');
-  const written = await replay(path, { geth, datadir, tell: (words) => console.error(words) });
+  const written = await replay(path, { geth, datadir, log: (message) => console.error(message) });
   for (const name of written) console.log(`Wrote ${join(path, name)}. Its state root matches the exported node.`);
   return 0;
 }
@@ -103,40 +103,40 @@ interface Block {
   readonly hash: string;
 }
 
-async function write(source: Source, path: string, values: Values, tell: (words: string) => void): Promise<void> {
-  const perFile = whole('blocks-per-file', values['blocks-per-file'], 1);
+async function write(source: Source, path: string, values: Values, log: (message: string) => void): Promise<void> {
+  const perFile = integerOption('blocks-per-file', values['blocks-per-file'], 1);
   const [chainId, genesisBlock] = await source.all<unknown>([
     { method: 'eth_chainId', params: [] },
     { method: 'eth_getBlockByNumber', params: ['0x0', false] },
   ]);
   const folder = await ExportFolder.open(path, { chainId: Number(chainId), genesisHash: (genesisBlock as Block).hash });
-  const { genesis, members } = await declared(values);
+  const { genesis, members } = await readNetworkConfig(values);
   const newest = Number(await source.one<string>('eth_blockNumber'));
-  const to = values.to === undefined ? newest : whole('to', values.to, 0);
+  const to = values.to === undefined ? newest : integerOption('to', values.to, 0);
   if (to > newest) throw new Error(`--to ${to}: the node's latest block is ${newest}`);
-  await exportChain(source, folder, { to, perFile, tell });
-  if (genesis !== undefined) await writeGenesis(folder, genesis, tell);
+  await exportChain(source, folder, { to, perFile, log });
+  if (genesis !== undefined) await writeGenesis(folder, genesis, log);
   const alloc = genesis === undefined ? [] : Object.keys((JSON.parse(genesis) as { alloc?: object }).alloc ?? {});
-  tell(`Exported ${count(await exportAccounts(source, folder, { block: to, alloc }), 'account')}`);
+  log(`Exported ${count(await exportAccounts(source, folder, { block: to, alloc }), 'account')}`);
   await exportValidators(source, folder, to);
   await exportPermissions(source, folder, members);
   if (values.private) {
     const { found, readable } = await exportPrivate(source, folder, to);
-    tell(`Exported ${count(found, 'private transaction')}, ${readable} with a readable payload`);
+    log(`Exported ${count(found, 'private transaction')}, ${readable} with a readable payload`);
   }
 }
 
-async function writeGenesis(folder: ExportFolder, genesis: string, tell: (words: string) => void): Promise<void> {
+async function writeGenesis(folder: ExportFolder, genesis: string, log: (message: string) => void): Promise<void> {
   await folder.write('genesis.json', [genesis]);
   try {
     await folder.write('besu-genesis.json', [`${JSON.stringify(besuGenesis(genesis), null, 2)}\n`]);
   } catch (error) {
-    tell(`Skipped besu-genesis.json: ${(error as Error).message}`);
+    log(`Skipped besu-genesis.json: ${(error as Error).message}`);
   }
 }
 
 /** Reads the node's genesis (including transitions) and the member directory from the cluster. */
-async function declared(values: Values): Promise<{ genesis?: string | undefined; members?: unknown }> {
+async function readNetworkConfig(values: Values): Promise<{ genesis?: string | undefined; members?: unknown }> {
   const file = values['genesis-file'];
   if (file !== undefined) return { genesis: decodeGenesisFile(await readFile(file)) };
   const { node: name, namespace } = values;
@@ -157,7 +157,7 @@ async function declared(values: Values): Promise<{ genesis?: string | undefined;
   };
 }
 
-function whole(option: string, value: string, least: number): number {
+function integerOption(option: string, value: string, least: number): number {
   const number = Number(value);
   if (!/^\d+$/.test(value) || number < least)
     throw new Error(`--${option} ${value}: expected an integer of at least ${least}`);

@@ -43,20 +43,20 @@ export async function readFreshness(
  * also lags while a change is in progress.
  */
 export function isOutdated(object: Reported): boolean {
-  return (seenGeneration(object) ?? 0) < (object.metadata.generation ?? 0);
+  return (reconciledGeneration(object) ?? 0) < (object.metadata.generation ?? 0);
 }
 
-function seenGeneration({ status }: Reported): number | undefined {
+function reconciledGeneration({ status }: Reported): number | undefined {
   return status?.conditions?.find(({ type }) => type === 'Ready')?.observedGeneration;
 }
 
 function whyOutdated(object: Reported): string {
   const { namespace, name, generation } = object.metadata;
   const subject = `${object.kind} ${namespace === undefined ? name : `${namespace}/${name}`}`;
-  const seen = seenGeneration(object);
-  return seen === undefined
+  const reconciled = reconciledGeneration(object);
+  return reconciled === undefined
     ? `${subject} has no status yet.`
-    : `${subject} is at generation ${generation}, and its status describes generation ${seen}.`;
+    : `${subject} is at generation ${generation}, and its status describes generation ${reconciled}.`;
 }
 
 /** Renders the warnings that precede stored status, and a blank line. Empty if the status is known to be current. */

@@ -156,9 +156,9 @@ test('requests, log streams and port-forwards use proxy-url, or else HTTPS_PROXY
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   const proxyAs = (user: string): string => `http://${user}:x@127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   vi.stubEnv('HTTPS_PROXY', proxyAs('env')).stubEnv('NO_PROXY', 'example.com');
-  const behind = { server: 'https://api.invalid', 'tls-server-name': 'kubernetes' };
-  expect(await whoAmI(kubeconfig(undefined, { ...behind, 'proxy-url': proxyAs('file') }))).toEqual(ADMIN);
-  const file = kubeconfig(undefined, behind);
+  const viaProxy = { server: 'https://api.invalid', 'tls-server-name': 'kubernetes' };
+  expect(await whoAmI(kubeconfig(undefined, { ...viaProxy, 'proxy-url': proxyAs('file') }))).toEqual(ADMIN);
+  const file = kubeconfig(undefined, viaProxy);
   expect(await whoAmI(file)).toEqual(ADMIN);
   const streams = new LogStreams(file, undefined);
   onTestFinished(() => streams.close());

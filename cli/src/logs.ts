@@ -38,8 +38,8 @@ Permissions: list on pods and get on pods/log in the selected namespaces.`,
   subcommands: [verifyCommand.definition],
   async run(values, [target]) {
     const [first, second] = (target ?? '').split('/') as [string, string | undefined];
-    const least = LEVELS.indexOf(values.level);
-    const how = streamOptions(values);
+    const minLevel = LEVELS.indexOf(values.level);
+    const options = streamOptions(values);
     const client = cluster(values);
     const streams = new LogStreams(values.kubeconfig, values.context);
     try {
@@ -51,10 +51,10 @@ Permissions: list on pods and get on pods/log in the selected namespaces.`,
         container: values.container,
       });
       const wanted = (line: Line, text: string) =>
-        LEVELS.indexOf(line.level) >= least && (values.grep === undefined || text.includes(values.grep));
+        LEVELS.indexOf(line.level) >= minLevel && (values.grep === undefined || text.includes(values.grep));
       const show = (source: Source, line: Line, text: string) =>
         process.stdout.write(`${formatted(source, line, text, values.output)}\n`);
-      return await print(streams, sources, how, wanted, show);
+      return await print(streams, sources, options, wanted, show);
     } finally {
       await Promise.all([client.close(), streams.close()]);
     }
@@ -67,7 +67,7 @@ type Show = (source: Source, line: Line, text: string) => void;
 async function print(
   streams: LogStreams,
   sources: readonly Source[],
-  how: StreamOptions,
+  options: StreamOptions,
   wanted: (line: Line, text: string) => boolean,
   show: Show,
 ): Promise<number> {
@@ -76,10 +76,10 @@ async function print(
   await Promise.all(
     sources.map(async (source) => {
       try {
-        for await (const text of streams.lines(source, how)) {
+        for await (const text of streams.lines(source, options)) {
           const line = parseLine(text);
           if (!wanted(line, text)) continue;
-          if (how.follow) show(source, line, text);
+          if (options.follow) show(source, line, text);
           else read.push({ source, line, text });
         }
       } catch (error) {

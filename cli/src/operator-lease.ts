@@ -3,7 +3,7 @@ import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
-import { missingRight } from './rights.ts';
+import { missingPermission } from './rights.ts';
 import { age } from './table.ts';
 
 /** Whether an operator is updating status, according to its leader Lease. */
@@ -91,7 +91,7 @@ function whyStopped(lease: Lease, now: Date): string {
 }
 
 function whyUnknown(error: unknown): string {
-  const missing = missingRight(error);
+  const missing = missingPermission(error);
   if (!missing) return `the operator's Lease cannot be read: ${(error as Error).message}`;
   const unknown = 'cannot determine whether the operator is running.';
   return missing.namespace === undefined

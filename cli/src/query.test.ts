@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { questionQuery, renderAnswer } from './query.ts';
+import { queryParameters, renderResult } from './query.ts';
 
 const now = new Date('2026-01-31T12:00:00Z');
 
 test('accepts RFC 3339 times, dates and ages, and refuses other values', () => {
-  expect(questionQuery({ since: '24h', until: '2026-01-31T13:00:00+02:00' }, now).toString()).toBe(
+  expect(queryParameters({ since: '24h', until: '2026-01-31T13:00:00+02:00' }, now).toString()).toBe(
     new URLSearchParams({ since: '2026-01-30T12:00:00.000Z', until: '2026-01-31T11:00:00.000Z' }).toString(),
   );
-  expect(questionQuery({ since: '2026-01-01' }, now).get('since')).toBe('2026-01-01T00:00:00.000Z');
-  expect(() => questionQuery({ since: 'yesterday' }, now)).toThrow('--since yesterday:');
-  expect(() => questionQuery({ until: '5' }, now)).toThrow('--until 5');
+  expect(queryParameters({ since: '2026-01-01' }, now).get('since')).toBe('2026-01-01T00:00:00.000Z');
+  expect(() => queryParameters({ since: 'yesterday' }, now)).toThrow('--since yesterday:');
+  expect(() => queryParameters({ until: '5' }, now)).toThrow('--until 5');
 });
 
 test('renders results as a table with the time range and the last observed block', () => {
@@ -17,7 +17,7 @@ test('renders results as a table with the time range and the last observed block
     { account: '0xa', public: 3, last_seen: null },
     { account: '0xbb', public: 12, last_seen: '2026-01-31T11:59:00.000Z' },
   ];
-  const answer = {
+  const result = {
     question: 'accounts',
     organization: 'alpha',
     since: '2026-01-31T00:00:00Z',
@@ -25,7 +25,7 @@ test('renders results as a table with the time range and the last observed block
     rows,
     more: true,
   } as const;
-  expect(renderAnswer({ ...answer, rows }).split('\n')).toEqual([
+  expect(renderResult({ ...result, rows }).split('\n')).toEqual([
     'accounts of alpha, 2026-01-31T00:00:00Z to now, observed up to block 7',
     'ACCOUNT  PUBLIC  LAST SEEN',
     '0xa      3       -',
@@ -33,5 +33,5 @@ test('renders results as a table with the time range and the last observed block
     'More rows are available. Raise --limit, or narrow the time range.',
     '',
   ]);
-  expect(renderAnswer({ ...answer, rows: [], more: false })).toContain('No results.');
+  expect(renderResult({ ...result, rows: [], more: false })).toContain('No results.');
 });

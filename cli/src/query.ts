@@ -1,4 +1,8 @@
-import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import {
+  LEDGER_QUERIES,
+  type LedgerQueryName,
+  type LedgerQueryResult,
+} from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { command, type Runnable } from './command-line.ts';
 import { outputOption } from './options.ts';
 import { gatewayOptions, withGateway } from './signer-options.ts';
@@ -34,23 +38,25 @@ Permissions: access to the gateway (docs/route.md).`,
   },
   async run(values, [name = '', ...rest]) {
     const rescan = name === 'rescan' ? blocksOf(rest) : undefined;
-    if (rescan === undefined) checkQuestion(name, rest);
-    const parameters = questionQuery(values, new Date());
+    if (rescan === undefined) checkQueryName(name, rest);
+    const parameters = queryParameters(values, new Date());
     if (rescan !== undefined) {
-      await withGateway(values, (door) => door.call('POST', '/v1/ledger/rescans', rescan));
+      await withGateway(values, (gateway) => gateway.call('POST', '/v1/ledger/rescans', rescan));
       process.stdout.write(`Requested a rescan of blocks ${rescan.from} to ${rescan.to}.\n`);
       return 0;
     }
-    const answer = await withGateway(values, (door) => door.call<Answer>('GET', `/v1/ledger/${name}?${parameters}`));
-    process.stdout.write(values.output === 'json' ? `${JSON.stringify(answer, null, 2)}\n` : renderAnswer(answer));
+    const result = await withGateway(values, (gateway) =>
+      gateway.call<LedgerQueryResult>('GET', `/v1/ledger/${name}?${parameters}`),
+    );
+    process.stdout.write(values.output === 'json' ? `${JSON.stringify(result, null, 2)}\n` : renderResult(result));
     return 0;
   },
 });
 
-function checkQuestion(name: string, rest: string[]): void {
-  if (QUESTIONS.includes(name as Question) && rest.length === 0) return;
+function checkQueryName(name: string, rest: string[]): void {
+  if (LEDGER_QUERIES.includes(name as LedgerQueryName) && rest.length === 0) return;
   throw new Error(
-    `unknown query ${[name, ...rest].join(' ')}. Expected one of ${QUESTIONS.join(', ')}, or rescan FROM TO`,
+    `unknown query ${[name, ...rest].join(' ')}. Expected one of ${LEDGER_QUERIES.join(', ')}, or rescan FROM TO`,
   );
 }
 
@@ -61,7 +67,7 @@ function blocksOf(rest: string[]): { from: number; to: number } {
 }
 
 /** @throws Error for an invalid time */
-export function questionQuery(
+export function queryParameters(
   { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit?: string | undefined },
   now: Date,
 ): URLSearchParams {
@@ -89,7 +95,7 @@ function timeOf(name: string, given: string, now: Date): string {
 }
 
 /** Renders a query result as a table. */
-export function renderAnswer({ question, organization, since, until, block, rows, more }: Answer): string {
+export function renderResult({ question, organization, since, until, block, rows, more }: LedgerQueryResult): string {
   const range = `${since ?? 'the beginning'} to ${until ?? 'now'}`;
   const head = `${question} of ${organization}, ${range}${block === null ? '' : `, observed up to block ${block}`}`;
   if (rows.length === 0) return `${head}\nNo results.\n`;

@@ -13,7 +13,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { organizationsIn } from './namespaces.ts';
-import { type MissingRight, missingRight } from './rights.ts';
+import { type MissingPermission, missingPermission } from './rights.ts';
 
 /** The resources read from the cluster. Any list may be empty. */
 export interface NetworkState {
@@ -22,15 +22,15 @@ export interface NetworkState {
   readonly tesseraNodes: readonly TesseraNode[];
   readonly hsmSigners: readonly HsmSigner[];
   /** Permissions that the user lacks. The affected resources are omitted. */
-  readonly missing: readonly MissingRight[];
+  readonly missing: readonly MissingPermission[];
 }
 
 /** A ChecklistReport's last write time and update interval. */
-export type Kept = Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>;
+export type ChecklistHeartbeat = Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>;
 
-export interface Found<T> {
+export interface ListResult<T> {
   readonly items: T[];
-  readonly missing: MissingRight[];
+  readonly missing: MissingPermission[];
 }
 
 /**
@@ -41,16 +41,16 @@ export async function listReadable<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
   namespaces: readonly string[] = [],
-): Promise<Found<T>> {
-  const places = namespaces.length === 0 || !type.namespaced ? [{}] : namespaces.map((namespace) => ({ namespace }));
+): Promise<ListResult<T>> {
+  const scopes = namespaces.length === 0 || !type.namespaced ? [{}] : namespaces.map((namespace) => ({ namespace }));
   const lists = await Promise.all(
-    places.map(async (place): Promise<Found<T>> => {
+    scopes.map(async (scope): Promise<ListResult<T>> => {
       try {
-        return { items: (await client.listAll(type, place)).items, missing: [] };
+        return { items: (await client.listAll(type, scope)).items, missing: [] };
       } catch (error) {
-        const right = missingRight(error);
-        if (right === undefined) throw error;
-        return { items: [], missing: [right] };
+        const permission = missingPermission(error);
+        if (permission === undefined) throw error;
+        return { items: [], missing: [permission] };
       }
     }),
   );
@@ -78,7 +78,7 @@ export async function readNetwork(client: KubeClient, namespaces: readonly strin
 }
 
 /** Reads each ChecklistReport's heartbeat, keyed by Consortium name. Empty if the user may not list reports. */
-export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMap<string, Kept>> {
+export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMap<string, ChecklistHeartbeat>> {
   const { items } = await listReadable(client, CHECKLISTREPORTS);
   return new Map(
     items.map(({ metadata, generatedAt, heartbeatSeconds }) => [metadata.name, { generatedAt, heartbeatSeconds }]),
@@ -105,7 +105,7 @@ export function withMembers(state: NetworkState, consortium: string): NetworkSta
  * Keeps only the named Consortium, and all namespaced resources.
  * @throws Error when Consortiums can be listed and none has this name
  */
-export function named(state: NetworkState, name: string | undefined): NetworkState {
+export function withConsortium(state: NetworkState, name: string | undefined): NetworkState {
   const consortiums = state.consortiums.filter(({ metadata }) => name === undefined || metadata.name === name);
   if (
     name !== undefined &&
@@ -117,8 +117,12 @@ export function named(state: NetworkState, name: string | undefined): NetworkSta
 }
 
 /** Filters the state to the named network and to Consortiums with an organization in the namespaces. */
-export function selected(state: NetworkState, name: string | undefined, namespaces: readonly string[]): NetworkState {
-  const own = name === undefined ? state : withMembers(named(state, name), name);
+export function selectNetwork(
+  state: NetworkState,
+  name: string | undefined,
+  namespaces: readonly string[],
+): NetworkState {
+  const own = name === undefined ? state : withMembers(withConsortium(state, name), name);
   const consortiums = own.consortiums.filter(
     (one) => namespaces.length === 0 || organizationsIn(one, namespaces, membersOf(own)).length > 0,
   );

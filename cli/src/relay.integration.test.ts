@@ -7,32 +7,32 @@ import { fileURLToPath } from 'node:url';
 import { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startRelay } from './relay.ts';
-import { SignerDoor } from './signer-door.ts';
+import { GatewayClient } from './signer-door.ts';
 
 let pki: TestPki;
 let relay: Server;
-const door = createServer();
+const gateway = createServer();
 
 beforeAll(async () => {
   pki = await TestPki.create();
   const read = (name: string) => readFileSync(pki.file(name), 'utf8');
-  door.setSecureContext({ cert: read('tls.crt'), key: read('tls.key') });
-  door.on('secureConnection', (socket) =>
+  gateway.setSecureContext({ cert: read('tls.crt'), key: read('tls.key') });
+  gateway.on('secureConnection', (socket) =>
     socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 11\r\n\r\n{"users":0}')),
   );
-  door.listen(0, '127.0.0.1');
-  await once(door, 'listening');
-  relay = await startRelay({ host: '127.0.0.1', port: (door.address() as AddressInfo).port }, 0);
+  gateway.listen(0, '127.0.0.1');
+  await once(gateway, 'listening');
+  relay = await startRelay({ host: '127.0.0.1', port: (gateway.address() as AddressInfo).port }, 0);
 });
 
 afterAll(() => {
   relay.close();
-  door.close();
+  gateway.close();
   pki.remove();
 });
 
 const through = (serverName: string, port = (relay.address() as AddressInfo).port) =>
-  new SignerDoor({
+  new GatewayClient({
     url: `https://127.0.0.1:${port}`,
     ca: readFileSync(pki.file('organization-ca.crt'), 'utf8'),
     token: 't',

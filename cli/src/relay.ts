@@ -5,10 +5,10 @@ import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 /** Starts a TCP relay on loopback and resolves once it listens. @param port 0 for any free port */
 export async function startRelay(to: { host: string; port: number }, port: number): Promise<Server> {
   const server = createServer((client) => {
-    const door = connect(to);
-    door.on('error', (error) => console.error(`${to.host}:${to.port}: ${error.message}`));
-    join(client, door);
-    join(door, client);
+    const gateway = connect(to);
+    gateway.on('error', (error) => console.error(`${to.host}:${to.port}: ${error.message}`));
+    join(client, gateway);
+    join(gateway, client);
   });
   server.listen(port, '127.0.0.1');
   await once(server, 'listening');

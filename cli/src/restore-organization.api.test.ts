@@ -29,7 +29,7 @@ const consortium = `lo${unique}`;
 const namespace = `${consortium}-alpha`;
 const operatorNamespace = `lo-operator-${unique}`;
 const folder = mkdtempSync(join(tmpdir(), 'quorum-organization-'));
-const place = join(folder, 'place');
+const destinationPath = join(folder, 'place');
 const NODES = ['alpha-validator', 'alpha-member'];
 
 let client: KubeClient;
@@ -77,11 +77,11 @@ async function backup(recipient: string): Promise<void> {
   const about = { format: 1, name: 'b1', backup: `${namespace}/b`, consortium, organization: 'alpha', time } as const;
   const contents = { recipients: [recipient], contents: ['NodeKeys', 'Genesis', 'Authority'] };
   const manifest = { ...about, archive: { file: ARCHIVE_FILE, size: archive.length, sha256 }, ...contents };
-  await store(new VolumeDestination(place, 'test'), manifest, spool);
+  await store(new VolumeDestination(destinationPath, 'test'), manifest, spool);
 }
 
 /** Deletes the namespace's contents one by one, because a bare API server has no namespace controller. */
-async function lose(): Promise<void> {
+async function deleteAll(): Promise<void> {
   const types: ResourceType[] = [QUORUMNODES, STATEFULSETS, SECRETS, CONFIGMAPS];
   for (const type of types) {
     for (const { metadata } of (await client.list(type, { namespace })).items) {
@@ -109,20 +109,29 @@ afterAll(async () => {
 
 it('restores a deleted organization with its original node identities and CA', async () => {
   const before = await Promise.all(NODES.map(identityOf));
-  const authority = (await get(SECRETS, 'organization-ca'))!.data!['tls.crt'];
+  const caCertificate = (await get(SECRETS, 'organization-ca'))!.data!['tls.crt'];
   const key = await generateX25519Identity();
   const identity = join(folder, 'identity');
   writeFileSync(identity, key);
   await backup(await identityToRecipient(key));
 
   await operator.stop();
-  await lose();
+  await deleteAll();
   expect(await get(SECRETS, 'alpha-member-nodekey')).toBeUndefined();
 
-  const restored = ['b1', '--from', place, '--identity', identity, '--apply', '--kubeconfig', apiServer().kubeconfig];
+  const restored = [
+    'b1',
+    '--from',
+    destinationPath,
+    '--identity',
+    identity,
+    '--apply',
+    '--kubeconfig',
+    apiServer().kubeconfig,
+  ];
   expect(await restore(restored)).toBe(0);
   operator = await start();
   for (const name of NODES) await client.create(QUORUMNODES, resource(name));
   expect(await Promise.all(NODES.map(identityOf))).toEqual(before);
-  expect((await get(SECRETS, 'organization-ca'))!.data!['tls.crt']).toBe(authority);
+  expect((await get(SECRETS, 'organization-ca'))!.data!['tls.crt']).toBe(caCertificate);
 }, 120_000);

@@ -29,7 +29,7 @@ interface Options {
   readonly ca?: string | undefined;
 }
 
-export function openPlace(options: Options): Destination {
+export function openBackupSource(options: Options): Destination {
   const { from, region } = options;
   if (from.startsWith('s3://'))
     throw new Error(

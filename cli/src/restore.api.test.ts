@@ -25,7 +25,7 @@ import { restore } from './restore.ts';
 
 const namespace = `restore-${Date.now().toString(36)}`;
 const folder = mkdtempSync(join(tmpdir(), 'quorum-restore-'));
-const place = join(folder, 'place');
+const destinationPath = join(folder, 'place');
 const identity = join(folder, 'identity.txt');
 const KEY = Buffer.from('11'.repeat(32)).toString('base64');
 
@@ -61,14 +61,14 @@ async function* files(): AsyncGenerator<ArchiveFile> {
 }
 
 let client: KubeClient;
-let said: string[] = [];
+let printed: string[] = [];
 
 async function write(name: string, time: string, recipient: string, chain?: ChainCopy): Promise<void> {
   const archive = await bytes(writeArchive(files(), [recipient], new Date(time)));
   const spool = join(folder, 'spool');
   writeFileSync(spool, archive);
   const sha256 = createHash('sha256').update(archive).digest('hex');
-  const destination = new VolumeDestination(place, 'test');
+  const destination = new VolumeDestination(destinationPath, 'test');
   await store(
     destination,
     {
@@ -101,13 +101,13 @@ beforeAll(async () => {
   writeFileSync(join(data, 'geth/chaindata/000001.ldb'), 'blocks');
   const chain = { directory: data, node: 'member', block: 12 };
   await write('cold', '2025-12-31T00:00:00Z', recipient, await copyChain(chain, [recipient], folder, new Date()));
-  writeFileSync(join(place, 'b1', 'verified.json'), '{}');
+  writeFileSync(join(destinationPath, 'b1', 'verified.json'), '{}');
   await write('partly', '2025-12-30T00:00:00Z', recipient);
-  writeFileSync(join(place, 'partly', 'verified.json'), '{}');
-  const file = join(place, 'partly', 'manifest.json');
+  writeFileSync(join(destinationPath, 'partly', 'verified.json'), '{}');
+  const file = join(destinationPath, 'partly', 'manifest.json');
   const snapshot = { name: 'partly', node: 'member', unopened: 'no volume came of it' };
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), snapshot }));
-  vi.spyOn(console, 'log').mockImplementation((line: string) => void said.push(line));
+  vi.spyOn(console, 'log').mockImplementation((line: string) => void printed.push(line));
 });
 afterAll(async () => {
   vi.restoreAllMocks();
@@ -116,9 +116,9 @@ afterAll(async () => {
 });
 
 const run = async (...args: string[]) => {
-  said = [];
-  const code = await restore([...args, '--from', place, '--kubeconfig', apiServer().kubeconfig]);
-  return { code, text: said.join('\n') };
+  printed = [];
+  const code = await restore([...args, '--from', destinationPath, '--kubeconfig', apiServer().kubeconfig]);
+  return { code, text: printed.join('\n') };
 };
 const get = (kind: 'Secret' | 'ConfigMap', name: string) =>
   client.get<Secret | ConfigMap>(kind === 'Secret' ? SECRETS : CONFIGMAPS, { namespace, name });
@@ -191,7 +191,7 @@ describe('kubectl quorum restore', () => {
     const to = join(folder, 'with-chain');
     expect((await run('cold', '--identity', identity, '--to', to)).text).toMatch(/\bmember .*block 12\b/);
     expect(readFileSync(join(to, 'chain/geth/chaindata/000001.ldb'), 'utf8')).toBe('blocks');
-    const archive = join(place, 'cold', 'chain.tar.gz.age');
+    const archive = join(destinationPath, 'cold', 'chain.tar.gz.age');
     const content = readFileSync(archive);
     content[content.length - 9]! ^= 1;
     writeFileSync(archive, content);
@@ -209,12 +209,12 @@ describe('kubectl quorum restore', () => {
     ],
     ['an unknown backup', ['b3'], /backup .*\bb3$/],
     ['--apply together with --to', ['b2', '--apply', '--to', '/x'], /--to .*--apply/],
-  ])('refuses %s with a specific error', async (_, args, words) => {
-    await expect(run(...args, '--identity', identity)).rejects.toThrow(words);
+  ])('refuses %s with a specific error', async (_, args, message) => {
+    await expect(run(...args, '--identity', identity)).rejects.toThrow(message);
   });
 
   it('restores nothing from an archive with a changed byte', async () => {
-    const archive = join(place, 'b1', ARCHIVE_FILE);
+    const archive = join(destinationPath, 'b1', ARCHIVE_FILE);
     const content = readFileSync(archive);
     content[content.length - 9]! ^= 1;
     writeFileSync(archive, content);
@@ -229,9 +229,9 @@ describe('kubectl quorum restore', () => {
   });
 
   it('a missing archive and an unreadable manifest are reported as damage', async () => {
-    rmSync(join(place, 'b1', ARCHIVE_FILE));
+    rmSync(join(destinationPath, 'b1', ARCHIVE_FILE));
     await expect(run('b1', '--identity', identity)).rejects.toThrow(new RegExp(`damaged: ${ARCHIVE_FILE} .*missing`));
-    writeFileSync(join(place, 'b1', 'manifest.json'), '{"format":');
+    writeFileSync(join(destinationPath, 'b1', 'manifest.json'), '{"format":');
     const warned = vi.spyOn(console, 'error').mockReturnValue();
     await run('--list');
     expect(warned.mock.calls).toEqual([[expect.stringMatching(/\bb1\b.*manifest\.json.*damaged/)]]);

@@ -21,7 +21,7 @@ import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
-import { bucketOptions, openPlace } from './restore-place.ts';
+import { bucketOptions, openBackupSource } from './restore-place.ts';
 
 /** Reads the age identities in a file and ignores other lines. @throws Error that does not reveal the file's content */
 export function readIdentities(file: string): string[] {
@@ -41,14 +41,14 @@ export function readIdentities(file: string): string[] {
  * @throws Error with the cause and a remedy
  */
 export async function readBackup(
-  place: Destination,
+  source: Destination,
   name: string,
   identities: readonly string[],
   visit: (file: TarFile) => Promise<void>,
 ): Promise<{ manifest: Manifest; index: IndexEntry[] }> {
-  const manifest = await readManifest(place, name);
+  const manifest = await readManifest(source, name);
   try {
-    const index = await readArchive(await openArchive(place, name, ARCHIVE_FILE), identities, visit, manifest.archive);
+    const index = await readArchive(await openArchive(source, name, ARCHIVE_FILE), identities, visit, manifest.archive);
     return { manifest, index };
   } catch (error) {
     // Connection and local file system errors do not mean that the backup is damaged.
@@ -62,11 +62,11 @@ export async function readBackup(
 }
 
 /** @throws DamagedArchiveError when the manifest names a file that does not exist */
-async function openArchive(place: Destination, name: string, file: string): Promise<AsyncIterable<Uint8Array>> {
+async function openArchive(source: Destination, name: string, file: string): Promise<AsyncIterable<Uint8Array>> {
   try {
-    return await place.read(`${name}/${file}`);
+    return await source.read(`${name}/${file}`);
   } catch (cause) {
-    const isMissing = await place.size(`${name}/${file}`).then(
+    const isMissing = await source.size(`${name}/${file}`).then(
       (size) => size === undefined,
       () => false,
     );
@@ -102,7 +102,7 @@ interface Target {
  * Whether the operator has recreated this ConfigMap while preparing the namespace of a lost organization. The member
  * directory and an identical genesis do not block a restore; a different genesis does.
  */
-function madeAgain(object: BackupObject, live: BackupObject): boolean {
+function isRecreated(object: BackupObject, live: BackupObject): boolean {
   if (object.kind !== 'ConfigMap' || live.kind !== 'ConfigMap') return false;
   const consortium = object.metadata.labels?.[labels.consortium];
   const isDirectory = consortium !== undefined && object.metadata.name === objectNames.members(consortium);
@@ -113,7 +113,7 @@ function madeAgain(object: BackupObject, live: BackupObject): boolean {
 }
 
 /** Once the CA Secret exists, the operator prepares the namespace and generates any keys that are still missing. */
-function isAuthority({ kind, metadata }: BackupObject): boolean {
+function isCa({ kind, metadata }: BackupObject): boolean {
   return kind === 'Secret' && metadata.name === objectNames.organizationCa;
 }
 
@@ -135,43 +135,44 @@ export async function apply(
     const typeOf = ({ kind }: BackupObject): ResourceType<BackupObject> => (kind === 'Secret' ? SECRETS : CONFIGMAPS);
     const keyOf = ({ metadata }: BackupObject) => ({ namespace: metadata.namespace!, name: metadata.name });
     const found = await Promise.all(chosen.map((object) => client.get(typeOf(object), keyOf(object))));
-    const isMadeAgain = chosen.map((object, index) => found[index] !== undefined && madeAgain(object, found[index]));
-    const there = chosen.filter((_, index) => found[index] !== undefined && !isMadeAgain[index]).map(idOf);
-    if (there.length > 0) {
-      const what = there.length === 1 ? 'already exists' : 'already exist';
+    const recreated = chosen.map((object, index) => found[index] !== undefined && isRecreated(object, found[index]));
+    const existing = chosen.filter((_, index) => found[index] !== undefined && !recreated[index]).map(idOf);
+    if (existing.length > 0) {
+      const what = existing.length === 1 ? 'already exists' : 'already exist';
       throw new Error(
-        `${there.join(', ')} ${what}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
+        `${existing.join(', ')} ${what}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
       );
     }
-    const made: string[] = [];
-    const missing = chosen.filter((_, index) => !isMadeAgain[index]);
-    for (const object of missing.sort((a, b) => Number(isAuthority(a)) - Number(isAuthority(b)))) {
+    const created: string[] = [];
+    const missing = chosen.filter((_, index) => !recreated[index]);
+    for (const object of missing.sort((a, b) => Number(isCa(a)) - Number(isCa(b)))) {
       try {
         await client.create(typeOf(object), object);
-        made.push(`${object.metadata.namespace}/${idOf(object)}`);
+        created.push(`${object.metadata.namespace}/${idOf(object)}`);
       } catch (error) {
         // The operator may have recreated the object in the meantime.
         const live = await client.get(typeOf(object), keyOf(object));
-        if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists || !live || !madeAgain(object, live)) throw error;
+        if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists || !live || !isRecreated(object, live))
+          throw error;
       }
     }
-    return made;
+    return created;
   } finally {
     await client.close();
   }
 }
 
 /** Lists complete backups, newest first. Backups with a damaged manifest are reported on standard error. */
-async function list(place: Destination): Promise<Stored[]> {
-  const { stored, damaged } = await survey(place);
+async function list(source: Destination): Promise<Stored[]> {
+  const { stored, damaged } = await survey(source);
   for (const name of damaged) console.error(`Skipped backup ${name}: its manifest.json is damaged.`);
   return stored;
 }
 
-async function nameOf(place: Destination, asked: string): Promise<string> {
-  if (asked !== 'last') return asked;
-  const newest = (await list(place)).find(({ restored }) => restored);
-  if (!newest) throw new Error(`${place.where} contains no verified backup. Use --list to see all backups`);
+async function resolveBackupName(source: Destination, requested: string): Promise<string> {
+  if (requested !== 'last') return requested;
+  const newest = (await list(source)).find(({ restored }) => restored);
+  if (!newest) throw new Error(`${source.where} contains no verified backup. Use --list to see all backups`);
   return newest.name;
 }
 
@@ -200,25 +201,25 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     '-n, --namespace <NS>': 'Namespace in which to create the objects. Default: their original namespace',
     ...clusterOptions,
   },
-  async run(values, [asked, ...wanted], args) {
+  async run(values, [requested, ...wanted], args) {
     if (args.length === 0) return INCOMPLETE;
     if (values.from === undefined) throw new Error('--from is required. Pass the directory or URL of the backups');
-    const place = openPlace({ ...values, from: values.from });
+    const source = openBackupSource({ ...values, from: values.from });
     if (values.list) {
-      const stored = await list(place);
+      const stored = await list(source);
       for (const { name, time, restored, verified } of stored) {
         const partly = restored ? 'archive passed a restore test; VolumeSnapshot not tested' : 'not verified';
         console.log(`${name}  ${time}  ${verified ? 'verified' : partly}`);
       }
-      if (stored.length === 0) console.log(`${place.where} contains no backups.`);
+      if (stored.length === 0) console.log(`${source.where} contains no backups.`);
       return stored.length === 0 ? 1 : 0;
     }
-    if (asked === undefined || values.identity === undefined)
+    if (requested === undefined || values.identity === undefined)
       throw new Error('BACKUP and --identity FILE are required. See kubectl quorum restore --help');
     if (values.apply && values.to !== undefined)
       throw new Error('--to and --apply cannot be combined. Run the command once for each');
     if (wanted.length > 0 && !values.apply) throw new Error('OBJECT needs --apply');
-    const name = await nameOf(place, asked);
+    const name = await resolveBackupName(source, requested);
     const identities = readIdentities(values.identity);
     const objects: BackupObject[] = [];
     const write = values.to === undefined ? undefined : await writeTo(values.to);
@@ -227,7 +228,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
       if (values.to !== undefined) rmSync(values.to, { recursive: true });
       throw error;
     };
-    const { manifest, index } = await readBackup(place, name, identities, async (file) => {
+    const { manifest, index } = await readBackup(source, name, identities, async (file) => {
       if (write) await write(file);
       else if (file.path.startsWith('objects/')) objects.push(JSON.parse((await bytes(file.body)).toString('utf8')));
     }).catch(discard);
@@ -243,7 +244,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     // Skip chain data with --apply: restoring keys should not wait for a download of gigabytes.
     if (chain && !values.apply) {
       const into = values.to === undefined ? undefined : join(values.to, 'chain');
-      await unpackChain(await openArchive(place, name, chain.file).catch(discard), chain, identities, into).catch(
+      await unpackChain(await openArchive(source, name, chain.file).catch(discard), chain, identities, into).catch(
         discard,
       );
       const where = into === undefined ? 'the archive is intact' : `extracted to geth data directory ${into}`;
@@ -251,7 +252,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     }
     if (values.to !== undefined)
       console.log(`Extracted to ${values.to}. The directory contains unencrypted keys. Delete it when you are done.`);
-    if (values.apply) for (const made of await apply(objects, wanted, values)) console.log(`created ${made}`);
+    if (values.apply) for (const created of await apply(objects, wanted, values)) console.log(`created ${created}`);
     return 0;
   },
 });

@@ -34,7 +34,7 @@ async function run(...args: string[]) {
 }
 
 /** Runs the `kubectl create` commands from an error message, as an administrator would. */
-async function give(message: string) {
+async function grant(message: string) {
   const commands = [...message.matchAll(/^ {2}kubectl (create .*)$/gm)];
   expect(commands, message).not.toEqual([]);
   for (const [, command] of commands) await kubectl(command!.split(' '));
@@ -57,8 +57,8 @@ beforeAll(async () => {
   expect(withToken).not.toContain('client-key-data');
   writeFileSync(kubeconfig, withToken);
   const { metadata: _, ...content } = report();
-  const made = await api.create({ ...content, metadata: { name: unique } });
-  expect(made.status, made.text).toBe(201);
+  const created = await api.create({ ...content, metadata: { name: unique } });
+  expect(created.status, created.text).toBe(201);
 });
 
 afterAll(async () => {
@@ -92,10 +92,10 @@ test.each([
   ['rotate account old --to new --signer alpha-signer -n default', '--verb=get --resource=hsmsigners+ -n default'],
   ['rotate tessera-key alpha-tessera -n default', '--verb=get --resource=tesseranodes+ -n default'],
   ['logs alpha-member', '--verb=list --resource=pods'],
-])('%s names its missing permissions', async (command, ...rights) => {
+])('%s names its missing permissions', async (command, ...permissions) => {
   const { stdout, stderr } = await run(...command.split(' '));
-  for (const right of rights) {
-    expect(stdout + stderr).toContain(`${right.replace('+', '.quorum-operator.io')}\n`);
+  for (const permission of permissions) {
+    expect(stdout + stderr).toContain(`${permission.replace('+', '.quorum-operator.io')}\n`);
     expect(stdout + stderr).toContain(`--user=${user}`);
   }
 });
@@ -104,14 +104,14 @@ test('names pods/log when the user can list pods but not read their logs', async
   const metadata = { name: unique, namespace: 'default', labels: { 'quorum-operator.io/consortium': unique } };
   const containers = [{ name: 'geth', image: 'none' }];
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { serviceAccountName: unique, containers } };
-  const made = await api.create(pod);
-  expect(made.status, made.text).toBe(201);
+  const created = await api.create(pod);
+  expect(created.status, created.text).toBe(201);
   const containerStatuses = [{ name: 'geth', image: 'none', imageID: '', ready: true, restartCount: 0, state: {} }];
   const path = `/api/v1/namespaces/default/pods/${unique}`;
   const contentType = 'application/merge-patch+json';
   await api.request('PATCH', `${path}/status`, { body: { status: { containerStatuses } }, contentType });
   const logs = () => run('logs', '--consortium', unique, '-n', 'default');
-  await give((await logs()).stderr);
+  await grant((await logs()).stderr);
   await expect
     .poll(async () => (await logs()).stderr, { timeout: 30_000 })
     .toContain('--verb=get --resource=pods/log -n default');
@@ -119,7 +119,7 @@ test('names pods/log when the user can list pods but not read their logs', async
 });
 
 test('shows the checklist once the suggested permission is granted, and honours --exit-code', async () => {
-  await give((await run('checklist', unique)).stderr);
+  await grant((await run('checklist', unique)).stderr);
   await expect.poll(async () => (await run('checklist', unique)).code, { timeout: 30_000 }).toBe(0);
   const text = await run('checklist', unique, '--failing', '--exit-code');
   expect(text.code).toBe(1);

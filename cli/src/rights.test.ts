@@ -1,6 +1,6 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { expect, test } from 'vitest';
-import { explain, tellRight } from './rights.ts';
+import { explain, explainMissingPermission } from './rights.ts';
 
 const refused = (code: number, details?: object) =>
   new KubeApiError({ code, reason: 'NotFound', message: 'not found', request: 'PATCH /apis/x', ...{ details } });
@@ -12,8 +12,9 @@ test('distinguishes a missing object from a missing operator installation', () =
 });
 
 test('suggests a separate RoleBinding per user, and quotes unusual user names', () => {
-  const told = (user: string) => tellRight({ user, verb: 'get', resource: 'pods/log', group: '', namespace: 'a' });
-  const binding = (user: string) => /create rolebinding (\S+) .* --user=(.*) -n a$/m.exec(told(user))?.slice(1);
+  const messageFor = (user: string) =>
+    explainMissingPermission({ user, verb: 'get', resource: 'pods/log', group: '', namespace: 'a' });
+  const binding = (user: string) => /create rolebinding (\S+) .* --user=(.*) -n a$/m.exec(messageFor(user))?.slice(1);
   expect(binding('eve')).toEqual(['quorum-get-pods-log-eve', 'eve']);
   expect(binding("Eve O'Hara")).toEqual(['quorum-get-pods-log-Eve-O-Hara', "'Eve O'\\''Hara'"]);
 });

@@ -1,7 +1,7 @@
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 
 /** A permission that RBAC denied. */
-export interface MissingRight {
+export interface MissingPermission {
   /** The user name that the API server authenticated. */
   readonly user: string;
   readonly verb: string;
@@ -17,7 +17,7 @@ const REFUSAL =
   /User "(?<user>[^"]*)" cannot (?<verb>\S+) resource "(?<resource>[^"]+)" in API group "(?<group>[^"]*)"(?: in the namespace "(?<namespace>[^"]+)"| at the cluster scope)/;
 
 /** Parses an RBAC denial. Returns undefined for other errors, including admission denials. */
-export function missingRight(error: unknown): MissingRight | undefined {
+export function missingPermission(error: unknown): MissingPermission | undefined {
   if (!(error instanceof KubeApiError) || error.code !== 403) return undefined;
   const found = REFUSAL.exec(error.message)?.groups;
   if (found === undefined) return undefined;
@@ -26,7 +26,7 @@ export function missingRight(error: unknown): MissingRight | undefined {
 }
 
 /** Describes a missing permission and the commands that grant it. */
-export function tellRight({ user, verb, resource, group, namespace }: MissingRight): string {
+export function explainMissingPermission({ user, verb, resource, group, namespace }: MissingPermission): string {
   const of = group === '' ? resource : `${resource}.${group}`;
   const [where, kind, scope] =
     namespace === undefined
@@ -45,8 +45,8 @@ export function tellRight({ user, verb, resource, group, namespace }: MissingRig
 
 /** Formats an error for the user, without a stack trace. */
 export function explain(error: unknown): string {
-  const right = missingRight(error);
-  if (right !== undefined) return tellRight(right);
+  const permission = missingPermission(error);
+  if (permission !== undefined) return explainMissingPermission(permission);
   if (error instanceof KubeApiError && error.code === 403) return `the API server denied the request: ${error.message}`;
   if (error instanceof KubeApiError && error.code === 401) {
     return 'authentication failed: the credentials of the kubeconfig are wrong or have expired';

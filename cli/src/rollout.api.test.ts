@@ -29,8 +29,8 @@ beforeAll(async () => {
   await installCrds(api);
   await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
   for (const object of [testConsortium(consortium), node]) {
-    const made = await api.create(object);
-    expect(made.status, made.text).toBe(201);
+    const created = await api.create(object);
+    expect(created.status, created.text).toBe(201);
   }
 });
 

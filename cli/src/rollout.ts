@@ -9,7 +9,7 @@ import { type Freshness, isOutdated, readFreshness, renderFreshness } from './fr
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 import { listReadable } from './read.ts';
-import { tellRight } from './rights.ts';
+import { explainMissingPermission } from './rights.ts';
 import { oneLine, table } from './table.ts';
 
 /** Input of `rollout status`. */
@@ -122,7 +122,7 @@ async function read(
   ]);
   // A partial result would look like a completed rollout.
   const missing = [...consortiums.missing, ...nodes.missing];
-  if (missing.length > 0) throw new Error(missing.map(tellRight).join('\n'));
+  if (missing.length > 0) throw new Error(missing.map(explainMissingPermission).join('\n'));
   const found = consortiums.items.filter(({ metadata }) => name === undefined || metadata.name === name);
   if (name !== undefined && found.length === 0) throw new Error(`Consortium ${name} does not exist`);
   const chosen = found.filter(

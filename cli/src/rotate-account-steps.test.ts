@@ -6,7 +6,7 @@ const OLD = '0x1111111111111111111111111111111111111111';
 const NEW = '0x2222222222222222222222222222222222222222';
 const condition = (type: string, status: string, message = '') => ({ type, status, message });
 
-interface World {
+interface SignerState {
   keys: { name: string; retired?: boolean; imported?: { address: string } }[];
   policies: { name: string; accounts: string[] }[];
   accounts: string[];
@@ -22,8 +22,8 @@ interface World {
   anchor?: { account: string };
 }
 
-function signer(changes: Partial<World> = {}): HsmSigner {
-  const world: World = {
+function signer(changes: Partial<SignerState> = {}): HsmSigner {
+  const scenario: SignerState = {
     keys: [{ name: 'default' }],
     policies: [
       { name: 'payments', accounts: ['default'] },
@@ -38,24 +38,24 @@ function signer(changes: Partial<World> = {}): HsmSigner {
   };
   return {
     metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 3 },
-    spec: { keys: world.keys, policies: world.policies, audit: { anchor: world.anchor } },
+    spec: { keys: scenario.keys, policies: scenario.policies, audit: { anchor: scenario.anchor } },
     status: {
-      observedGeneration: world.observed,
+      observedGeneration: scenario.observed,
       conditions: [
-        { ...condition('Ready', world.ready, 'the key is being made'), reason: world.reason },
+        { ...condition('Ready', scenario.ready, 'the key is being made'), reason: scenario.reason },
         condition('SignersReady', 'True'),
       ],
-      accounts: world.accounts.map((name) => ({
+      accounts: scenario.accounts.map((name) => ({
         name,
         address: name === 'default' ? OLD : NEW,
         publicKey: '0x04',
-        ...(name === 'new' && world.tested),
-        ...(world.retired?.includes(name) ? { retired: true } : {}),
+        ...(name === 'new' && scenario.tested),
+        ...(scenario.retired?.includes(name) ? { retired: true } : {}),
       })),
       policies: {
         hash: 'current',
         count: 2,
-        doors: world.doors.map((hash, at) => ({ node: `node-${at}`, hash, accounts: world.started })),
+        doors: scenario.doors.map((hash, at) => ({ node: `node-${at}`, hash, accounts: scenario.started })),
       },
     },
   } as unknown as HsmSigner;
@@ -67,18 +67,18 @@ const policies = [
 ];
 const both = { keys: [{ name: 'default' }, { name: 'new' }], accounts: ['default', 'new'], policies };
 const unnamed = { ...both, policies: [{ name: 'payments', accounts: ['default'] }, policies[1]!] };
-const over = {
+const retiring = {
   ...both,
   keys: [{ name: 'default', retired: true }, { name: 'new' }],
 };
 const rotation: Rotation = { from: 'default', to: 'new', moved: false };
 const nothing = { native: 0n, tokens: {}, open: 0 };
 
-const now = (changes: Partial<World>, more: Partial<Rotation> = {}) =>
+const currentStep = (changes: Partial<SignerState>, more: Partial<Rotation> = {}) =>
   rotationSteps(signer(changes), { ...rotation, ...more }).find(({ state }) => state === 'now');
 
 describe('the current step', () => {
-  it.each<[string, Partial<World>, Partial<Rotation>, object]>([
+  it.each<[string, Partial<SignerState>, Partial<Rotation>, object]>([
     [
       'declares the new key together with its policies',
       {},
@@ -118,7 +118,7 @@ describe('the current step', () => {
     ],
     [
       'adds the new key to policies even if the old key is already retired',
-      { ...unnamed, keys: over.keys },
+      { ...unnamed, keys: retiring.keys },
       {},
       { id: 'allow' },
     ],
@@ -137,7 +137,7 @@ describe('the current step', () => {
     [
       'reports a new key that cannot sign after an earlier release retired the old key',
       {
-        ...over,
+        ...retiring,
         retired: ['default'],
         ready: 'False',
         reason: 'AccountCannotSign',
@@ -160,7 +160,7 @@ describe('the current step', () => {
     ],
     [
       'waits for a gateway that still has the old key',
-      { ...over, retired: ['default'], started: ['default', 'new'] },
+      { ...retiring, retired: ['default'], started: ['default', 'new'] },
       {},
       { id: 'kept', detail: /node-0/ },
     ],
@@ -193,11 +193,11 @@ describe('the current step', () => {
       'retires the old key after the transfer',
       { ...both, policies },
       { moved: true, holdings: nothing },
-      { id: 'retire', patch: { spec: { keys: over.keys } } },
+      { id: 'retire', patch: { spec: { keys: retiring.keys } } },
     ],
-    ['waits for the operator to retire the old key', over, {}, { id: 'kept', detail: /not retired/ }],
-  ])('%s', (_, world, more, expected) => {
-    const step = now(world, more);
+    ['waits for the operator to retire the old key', retiring, {}, { id: 'kept', detail: /not retired/ }],
+  ])('%s', (_, scenario, more, expected) => {
+    const step = currentStep(scenario, more);
     const { detail, ...rest } = expected as { detail?: string | RegExp };
     expect(step).toMatchObject(rest);
     if (detail !== undefined) expect(step?.detail).toMatch(detail);
@@ -205,19 +205,19 @@ describe('the current step', () => {
 });
 
 it('completes when the old key is retired and no longer signs', () => {
-  const steps = rotationSteps(signer({ ...over, retired: ['default'] }), rotation);
+  const steps = rotationSteps(signer({ ...retiring, retired: ['default'] }), rotation);
   expect(isComplete(steps)).toBe(true);
   expect(steps.at(-1)?.detail).toContain(OLD);
-  expect(isComplete(rotationSteps(signer(over), rotation))).toBe(false);
+  expect(isComplete(rotationSteps(signer(retiring), rotation))).toBe(false);
 });
 
 it('retiring leaves the policies unchanged', () => {
-  expect(now(both, { moved: true })?.patch).toEqual({ spec: { keys: over.keys } });
+  expect(currentStep(both, { moved: true })?.patch).toEqual({ spec: { keys: retiring.keys } });
 });
 
 it('does not add policies to an account that has its own', () => {
   const own = { name: 'treasurers', accounts: ['new'] };
-  expect(() => now({ ...unnamed, policies: [...unnamed.policies, own] })).toThrow(/treasurers.*payments/);
+  expect(() => currentStep({ ...unnamed, policies: [...unnamed.policies, own] })).toThrow(/treasurers.*payments/);
   const steps = rotationSteps(signer({ ...both, policies: [...policies, own] }), rotation);
   expect(steps.find(({ id }) => id === 'allow')).toMatchObject({
     state: 'done',
@@ -226,14 +226,14 @@ it('does not add policies to an account that has its own', () => {
 });
 
 it('an account without policies needs none', () => {
-  expect(now({ ...both, policies: [] })).toMatchObject({ id: 'move' });
-  expect(now({ ...both, policies: [] }, { moved: true })?.patch).toEqual({ spec: { keys: over.keys } });
+  expect(currentStep({ ...both, policies: [] })).toMatchObject({ id: 'move' });
+  expect(currentStep({ ...both, policies: [] }, { moved: true })?.patch).toEqual({ spec: { keys: retiring.keys } });
 });
 
 it('refuses identical names, an unknown old key and a retired new key', () => {
   expect(() => rotationSteps(signer(), { ...rotation, to: 'default' })).toThrow(/different names/);
   expect(() => rotationSteps(signer(), { ...rotation, from: 'treasury' })).toThrow(/spec\.keys .*default/);
-  expect(() => rotationSteps(signer(over), { ...rotation, from: 'new', to: 'default' })).toThrow(/retired/);
+  expect(() => rotationSteps(signer(retiring), { ...rotation, from: 'new', to: 'default' })).toThrow(/retired/);
 });
 
 describe('imported keys', () => {
@@ -242,13 +242,13 @@ describe('imported keys', () => {
   it('retiring an imported key keeps its imported field, and the last step warns about copies', () => {
     const keys = [{ name: 'default', imported }, { name: 'new' }];
     const retired = [{ name: 'default', imported, retired: true }, { name: 'new' }];
-    expect(now({ ...both, keys, policies }, { moved: true })?.patch?.spec.keys).toEqual(retired);
-    const steps = rotationSteps(signer({ ...over, keys: retired, retired: ['default'] }), rotation);
+    expect(currentStep({ ...both, keys, policies }, { moved: true })?.patch?.spec.keys).toEqual(retired);
+    const steps = rotationSteps(signer({ ...retiring, keys: retired, retired: ['default'] }), rotation);
     expect(steps.at(-1)).toMatchObject({ state: 'done', detail: expect.stringContaining('copies') });
   });
 
   it('does not describe an imported new key as generated in the HSM', () => {
     const keys = [{ name: 'default' }, { name: 'new', imported: { address: NEW } }];
-    expect(now({ keys, policies })).toMatchObject({ id: 'make', title: expect.stringContaining('imported') });
+    expect(currentStep({ keys, policies })).toMatchObject({ id: 'make', title: expect.stringContaining('imported') });
   });
 });

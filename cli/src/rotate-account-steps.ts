@@ -38,7 +38,7 @@ export interface Step {
   readonly patch?: SpecPatch;
 }
 
-interface Found {
+interface StepResult {
   done: boolean;
   detail?: string | undefined;
   patch?: SpecPatch | undefined;
@@ -48,8 +48,8 @@ interface Found {
  * @throws Error when the old key is unknown, the names are equal, or the new key is retired or has conflicting policies
  */
 export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
-  assertSensible(signer, rotation);
-  const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => Found][] = [
+  validateRotation(signer, rotation);
+  const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => StepResult][] = [
     ['declare', `Add key ${rotation.to} to spec.keys`, declared],
     ['allow', 'In the same change, add the new account to every policy that lists the old account', allowed],
     [
@@ -57,7 +57,7 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
       isImported(signer, rotation.to)
         ? 'Wait until the imported key is found in the HSM'
         : 'Wait until the key is generated in the HSM',
-      made,
+      generated,
     ],
     ['load', 'Wait until every gateway has loaded the policies', loaded],
     ['verify', 'Wait until a gateway has signed with the new key', verified],
@@ -66,9 +66,9 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
     ['kept', 'Wait until the old key stops signing (it is kept to verify past signatures)', kept],
   ];
   let open = true;
-  return all.map(([id, title, look]) => {
+  return all.map(([id, title, evaluate]) => {
     if (!open) return { id, title, state: 'later' };
-    const { done, detail, patch } = look(signer, rotation);
+    const { done, detail, patch } = evaluate(signer, rotation);
     open = done;
     const optionalDetail = detail === undefined ? {} : { detail };
     return done
@@ -79,7 +79,7 @@ export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
 
 export const isComplete = (steps: readonly Step[]): boolean => steps.every(({ state }) => state === 'done');
 
-function assertSensible({ spec, metadata }: HsmSigner, { from, to }: Rotation): void {
+function validateRotation({ spec, metadata }: HsmSigner, { from, to }: Rotation): void {
   if (from === to) throw new Error('the old and new accounts must have different names');
   const names = spec.keys.map(({ name }) => name);
   if (!names.includes(from)) {
@@ -94,7 +94,7 @@ const isImported = ({ spec }: HsmSigner, wanted: string): boolean =>
   spec.keys.some(({ name, imported }) => name === wanted && imported !== undefined);
 
 /** The key and its policies are one change, because every user may sign with an account that no policy names. */
-function declared(signer: HsmSigner, rotation: Rotation): Found {
+function declared(signer: HsmSigner, rotation: Rotation): StepResult {
   const { keys } = signer.spec;
   if (keys.some(({ name }) => name === rotation.to)) return { done: true };
   const policies = allowed(signer, rotation).patch?.spec;
@@ -113,7 +113,7 @@ function notReady({ status, metadata }: HsmSigner): string | undefined {
   return serving !== undefined && serving.status !== 'True' ? serving.message : undefined;
 }
 
-function made(signer: HsmSigner, { to, served }: Rotation): Found {
+function generated(signer: HsmSigner, { to, served }: Rotation): StepResult {
   const found = account(signer, to);
   if (found === undefined) return { done: false, detail: notReady(signer) ?? 'The key is being generated.' };
   const serves = served?.some((address) => address.toLowerCase() === found.address.toLowerCase()) ?? true;
@@ -122,7 +122,7 @@ function made(signer: HsmSigner, { to, served }: Rotation): Found {
   return trouble === undefined ? { done: true, detail: found.address } : { done: false, detail: trouble };
 }
 
-function allowed({ spec }: HsmSigner, { from, to }: Rotation): Found {
+function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
   const naming = spec.policies.filter(({ accounts }) => accounts.includes(to));
   if (naming.length > 0 && spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const own = naming.filter(({ accounts }) => !accounts.includes(from) && !accounts.includes('*'));
@@ -148,29 +148,29 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): Found {
   return { done: false, detail: `Policies to update: ${lacking.join(', ')}${warning}`, patch: { spec: { policies } } };
 }
 
-function loaded(signer: HsmSigner): Found {
+function loaded(signer: HsmSigner): StepResult {
   const { spec, status } = signer;
   const trouble = notReady(signer);
   if (trouble !== undefined) return { done: false, detail: trouble };
-  const { hash, doors = [] } = status?.policies ?? {};
+  const { hash, doors: gateways = [] } = status?.policies ?? {};
   if (spec.policies.length === 0 || hash === undefined) return { done: true };
-  const behind = doors.filter((door) => door.hash !== hash).map(({ node }) => node);
-  if (behind.length === 0) return { done: true };
-  return { done: false, detail: `Waiting for ${behind.join(', ')}. This can take up to two minutes.` };
+  const lagging = gateways.filter((gateway) => gateway.hash !== hash).map(({ node }) => node);
+  if (lagging.length === 0) return { done: true };
+  return { done: false, detail: `Waiting for ${lagging.join(', ')}. This can take up to two minutes.` };
 }
 
 /** Names the gateways whose account names satisfy `test`. An unreachable gateway reports no accounts and is skipped. */
 function gatewaysWhere({ status }: HsmSigner, test: (accounts: readonly string[]) => boolean): string {
-  const doors = status?.policies?.doors ?? [];
-  return doors.flatMap(({ node, accounts }) => (accounts && test(accounts) ? [node] : [])).join(', ');
+  const gateways = status?.policies?.doors ?? [];
+  return gateways.flatMap(({ node, accounts }) => (accounts && test(accounts) ? [node] : [])).join(', ');
 }
 
-function verified(signer: HsmSigner, { to }: Rotation): Found {
+function verified(signer: HsmSigner, { to }: Rotation): StepResult {
   const { verified: done = false, problem } = account(signer, to) ?? {};
   if (problem !== undefined)
     return { done: false, detail: `Account ${to} cannot sign: ${problem} Send no assets to it.` };
-  const behind = gatewaysWhere(signer, (accounts) => !accounts.includes(to));
-  if (behind !== '') return { done: false, detail: `Waiting for ${behind} to restart with the new key.` };
+  const lagging = gatewaysWhere(signer, (accounts) => !accounts.includes(to));
+  if (lagging !== '') return { done: false, detail: `Waiting for ${lagging} to restart with the new key.` };
   if (done) return { done };
   return {
     done,
@@ -179,7 +179,7 @@ function verified(signer: HsmSigner, { to }: Rotation): Found {
   };
 }
 
-function moved(signer: HsmSigner, { from, moved: confirmed, holdings }: Rotation): Found {
+function moved(signer: HsmSigner, { from, moved: confirmed, holdings }: Rotation): StepResult {
   if (signer.spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const left = holdings === undefined ? [] : remaining(holdings);
   if (left.length > 0) return { done: false, detail: `${account(signer, from)?.address} still has ${left.join(', ')}` };
@@ -200,7 +200,7 @@ function remaining({ native, tokens, open }: Holdings): string[] {
 }
 
 /** The policies keep the old name: a gateway of an earlier release signs with the old key until it restarts. */
-function retired({ spec }: HsmSigner, { from, to }: Rotation): Found {
+function retired({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
   if (spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const keys = spec.keys.map((key) => (key.name === from ? { ...key, retired: true } : key));
   const { anchor } = spec.audit;
@@ -209,12 +209,12 @@ function retired({ spec }: HsmSigner, { from, to }: Rotation): Found {
   return { done: false, patch: { spec: { keys, ...audit } } };
 }
 
-function kept(signer: HsmSigner, { from }: Rotation): Found {
+function kept(signer: HsmSigner, { from }: Rotation): StepResult {
   const old = account(signer, from);
   const trouble = notReady(signer) ?? (old?.retired ? undefined : 'The operator has not retired the key yet.');
   if (trouble !== undefined) return { done: false, detail: trouble };
-  const behind = gatewaysWhere(signer, (accounts) => accounts.includes(from));
-  if (behind !== '') return { done: false, detail: `Waiting for ${behind} to restart without the old key.` };
+  const lagging = gatewaysWhere(signer, (accounts) => accounts.includes(from));
+  if (lagging !== '') return { done: false, detail: `Waiting for ${lagging} to restart without the old key.` };
   const copies = isImported(signer, from) ? '. The key was imported, so copies outside the HSM can still sign.' : '';
   return { done: true, detail: `${old?.address}, public key ${old?.publicKey}${copies}` };
 }

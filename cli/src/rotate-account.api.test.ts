@@ -11,7 +11,7 @@ import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -32,7 +32,7 @@ const hsm = new MemoryHsm(3);
 let client: KubeClient;
 let pki: TestPki;
 let chain: TestChain;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 
 beforeAll(async () => {
@@ -45,13 +45,13 @@ beforeAll(async () => {
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
     signer: testSigner(hsm.account),
   });
-  door = await startDoor(config, log, { hsm, store });
+  gateway = await startGateway(config, log, { hsm, store });
   await store.whenReady();
   writeFileSync(join(folder, 'jwt'), await issuer.token('admin', 'rpc://eth_* signer:admin'));
 });
 
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   await chain?.stop();
   await client?.close();
   pki?.remove();
@@ -72,15 +72,15 @@ async function run(...more: string[]): Promise<{ code: number; text: string }> {
   }
 }
 
-const atTheDoor = () => [
-  ...['--url', `https://127.0.0.1:${door.ports.door}`, '--tls-server-name', 'localhost'],
+const gatewayArgs = () => [
+  ...['--url', `https://127.0.0.1:${gateway.ports.door}`, '--tls-server-name', 'localhost'],
   ...['--ca-file', pki.file('organization-ca.crt'), '--token-file', join(folder, 'jwt')],
 ];
 
 const get = async () => (await client.get(HSMSIGNERS, { namespace, name }))!;
 
 /** Simulates a reconcile: reports an account for each key, and the policies that the gateways have loaded. */
-async function operatorLooks(verified = true): Promise<void> {
+async function simulateReconcile(verified = true): Promise<void> {
   const { spec, metadata } = await get();
   const accounts = spec.keys.map((key) => ({
     name: key.name,
@@ -117,7 +117,7 @@ test('rotates an account step by step', async () => {
       },
     }),
   );
-  await operatorLooks();
+  await simulateReconcile();
 
   const first = await run('--check');
   expect(first.code).toBe(1);
@@ -130,7 +130,7 @@ test('rotates an account step by step', async () => {
     this: KubeClient,
     ...args
   ) {
-    await operatorLooks();
+    await simulateReconcile();
     return patch.apply(this, args) as never;
   });
   expect((await run('--apply')).text).toContain('applied.');
@@ -141,22 +141,22 @@ test('rotates an account step by step', async () => {
   const early = (await run('--apply')).text;
   expect(early).toContain('not observed');
   expect(early).toMatch(/^Nothing .*again/m);
-  await operatorLooks(false);
+  await simulateReconcile(false);
   expect((await run('--apply', '--moved')).text).toMatch(/now .*signed with the new key/);
-  await operatorLooks();
+  await simulateReconcile();
 
   // A remaining balance overrides --moved.
   await chain.rpc('anvil_setBalance', [hsm.account.address, '0x64']);
-  const owning = await run('--apply', '--moved', ...atTheDoor());
+  const owning = await run('--apply', '--moved', ...gatewayArgs());
   expect(owning.text).toContain(' 100 wei');
   expect((await get()).spec.keys[0]).toEqual({ name: 'default' });
   await chain.rpc('anvil_setBalance', [hsm.account.address, '0x0']);
-  await run('--apply', '--moved', ...atTheDoor());
+  await run('--apply', '--moved', ...gatewayArgs());
   const { spec } = await get();
   expect(spec.keys).toEqual([{ name: 'default', retired: true }, { name: 'second' }]);
   expect(spec.policies[0]?.accounts).toEqual(['default', 'second']);
   expect((await run('--check')).code).toBe(1);
-  await operatorLooks();
+  await simulateReconcile();
   const over = await run('--check');
   expect(over).toMatchObject({ code: 0 });
   expect(over.text).toMatch(/rotation .*complete/);
@@ -168,11 +168,11 @@ test('does not accept --moved while transactions are pending', async () => {
   await chain.rpc('evm_setIntervalMining', [0]);
   const fields = { from: hsm.account.address, to: `0x${'33'.repeat(20)}` };
   const token = await issuer.token('alice', 'rpc://eth_*');
-  const sent = await post(door.ports.door, pki, rpc('eth_sendTransaction', [fields]), { token });
+  const sent = await post(gateway.ports.door, pki, rpc('eth_sendTransaction', [fields]), { token });
   expect(sent.body.result).toMatch(/^0x/);
   await client.patch(HSMSIGNERS, { namespace, name }, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });
-  await operatorLooks();
-  expect((await run('--moved', ...atTheDoor())).text).toMatch(/[1-9]\d* pending transaction/);
+  await simulateReconcile();
+  expect((await run('--moved', ...gatewayArgs())).text).toMatch(/[1-9]\d* pending transaction/);
 });
 
 test('refuses --apply for an HsmSigner managed by GitOps', async () => {

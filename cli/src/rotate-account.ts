@@ -7,7 +7,7 @@ import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
 import { cluster, outputOption } from './options.ts';
 import { type Holdings, isComplete, type Rotation, rotationSteps, type Step } from './rotate-account-steps.ts';
-import type { SignerDoor } from './signer-door.ts';
+import type { GatewayClient } from './signer-door.ts';
 import { gatewayOptions, withGateway } from './signer-options.ts';
 
 export const rotateAccount: Runnable = command({
@@ -41,11 +41,11 @@ Permissions: get on hsmsigners, and patch with --apply. With --token-file, acces
     const found = await read(client, namespace, name);
     await warnIfStale(client, [found]);
     const address = found.status?.accounts?.find((account) => account.name === from)?.address;
-    const seen =
+    const observed =
       values['token-file'] && address
-        ? await withGateway(values, (door) => askDoor(door, address, values.erc20))
+        ? await withGateway(values, (gateway) => queryHoldings(gateway, address, values.erc20))
         : undefined;
-    const rotation: Rotation = { from, to, moved, ...seen };
+    const rotation: Rotation = { from, to, moved, ...observed };
     const steps = rotationSteps(found, rotation);
     const patch = steps.find(({ state }) => state === 'now')?.patch;
     const source = repositoryOf(found);
@@ -60,8 +60,8 @@ Permissions: get on hsmsigners, and patch with --apply. With --token-file, acces
       process.stdout.write(output === 'json' ? json(after) : render(found, after, 'applied'));
       return check && !isComplete(after) ? 1 : 0;
     }
-    const how = apply ? 'waiting' : source === undefined ? 'own' : 'repository';
-    process.stdout.write(output === 'json' ? json(steps) : render(found, steps, how));
+    const mode = apply ? 'waiting' : source === undefined ? 'own' : 'repository';
+    process.stdout.write(output === 'json' ? json(steps) : render(found, steps, mode));
     return check && !isComplete(steps) ? 1 : 0;
   },
 });
@@ -93,7 +93,7 @@ async function read(client: KubeClient, namespace: string, name: string): Promis
 }
 
 /** Labels and annotations that Argo CD, Flux and Helm set on the objects they manage. */
-const marks = [
+const MANAGED_BY_KEYS = [
   'argocd.argoproj.io/tracking-id',
   'argocd.argoproj.io/instance',
   'kustomize.toolkit.fluxcd.io/name',
@@ -104,41 +104,41 @@ const marks = [
 /** Returns the label or annotation that shows GitOps or Helm management, if any. */
 export function repositoryOf({ metadata }: KubeObject): string | undefined {
   const { labels = {}, annotations = {} } = metadata;
-  const found = marks.find((mark) => mark in labels || mark in annotations);
+  const found = MANAGED_BY_KEYS.find((mark) => mark in labels || mark in annotations);
   return found && `${found}: ${labels[found] ?? annotations[found]}`;
 }
 
 /** Queries a gateway for an account's holdings and for the addresses that it signs for. */
-async function askDoor(
-  door: SignerDoor,
+async function queryHoldings(
+  gateway: GatewayClient,
   address: string,
   erc20: string[],
 ): Promise<{ holdings: Holdings; served: string[] }> {
   const rpc = async (method: string, params: unknown[]): Promise<string> => {
-    const answer = await door.call<{ result?: string; error?: { message: string } }>('POST', '/', {
+    const response = await gateway.call<{ result?: string; error?: { message: string } }>('POST', '/', {
       jsonrpc: '2.0',
       id: 1,
       method,
       params,
     });
-    if (answer.result === undefined) throw new Error(`the gateway refused ${method}: ${answer.error?.message}`);
-    return answer.result;
+    if (response.result === undefined) throw new Error(`the gateway refused ${method}: ${response.error?.message}`);
+    return response.result;
   };
   const balanceOf = `0x70a08231${address.slice(2).toLowerCase().padStart(64, '0')}`;
   const tokens: Record<string, bigint> = {};
   for (const to of erc20) {
-    const answer = await rpc('eth_call', [{ to, data: balanceOf }, 'latest']);
-    if (!/^0x[0-9a-f]{64}$/i.test(answer))
+    const response = await rpc('eth_call', [{ to, data: balanceOf }, 'latest']);
+    if (!/^0x[0-9a-f]{64}$/i.test(response))
       throw new Error(`--erc20 ${to}: this chain has no ERC-20 contract at that address`);
-    tokens[to] = BigInt(answer);
+    tokens[to] = BigInt(response);
   }
   const [native, mined, pending] = [
     await rpc('eth_getBalance', [address, 'latest']),
     await rpc('eth_getTransactionCount', [address, 'latest']),
     await rpc('eth_getTransactionCount', [address, 'pending']),
   ];
-  const open = Math.max(Number(pending) - Number(mined), await unfinished(door, address));
-  const { accounts } = await door.call<{ accounts: { address: string }[] }>('GET', '/v1/accounts');
+  const open = Math.max(Number(pending) - Number(mined), await countPendingTransactions(gateway, address));
+  const { accounts } = await gateway.call<{ accounts: { address: string }[] }>('GET', '/v1/accounts');
   return {
     holdings: { native: BigInt(native), tokens, open },
     served: accounts.map((account) => account.address),
@@ -149,12 +149,12 @@ async function askDoor(
  * Counts an account's accepted transactions that are not yet in a block. Reads all pages, because newer transactions of
  * other accounts can fill the first ones.
  */
-export async function unfinished(door: Pick<SignerDoor, 'call'>, address: string): Promise<number> {
+export async function countPendingTransactions(gateway: Pick<GatewayClient, 'call'>, address: string): Promise<number> {
   let count = 0;
   for (const state of ['accepted', 'signed', 'sent']) {
     let before: string | undefined;
     do {
-      const page: { transactions: { from: string }[]; next?: string } = await door.call(
+      const page: { transactions: { from: string }[]; next?: string } = await gateway.call(
         'GET',
         `/v1/transactions?all=true&limit=200&state=${state}${before === undefined ? '' : `&before=${before}`}`,
       );
@@ -167,19 +167,19 @@ export async function unfinished(door: Pick<SignerDoor, 'call'>, address: string
 
 const json = (steps: readonly Step[]) => `${JSON.stringify({ complete: isComplete(steps), steps }, null, 2)}\n`;
 
-function render(signer: HsmSigner, steps: readonly Step[], how: 'own' | 'repository' | 'applied' | 'waiting'): string {
+function render(signer: HsmSigner, steps: readonly Step[], mode: 'own' | 'repository' | 'applied' | 'waiting'): string {
   const lines = steps.map(({ state, title, detail }, index) => {
-    const said = detail === undefined ? '' : `\n           ${detail}`;
-    return `  ${state.padEnd(5)}  ${index + 1}. ${title}${said}`;
+    const detailLine = detail === undefined ? '' : `\n           ${detail}`;
+    return `  ${state.padEnd(5)}  ${index + 1}. ${title}${detailLine}`;
   });
   const patch = steps.find(({ state }) => state === 'now')?.patch;
   const next = [
-    ...(how === 'applied' ? ['The change was applied.'] : []),
+    ...(mode === 'applied' ? ['The change was applied.'] : []),
     ...(isComplete(steps) ? ['The rotation is complete.'] : []),
-    ...(how === 'waiting' && !isComplete(steps)
+    ...(mode === 'waiting' && !isComplete(steps)
       ? ['Nothing was changed. Run the command again when the current step is complete.']
       : []),
-    ...(patch === undefined ? [] : [change(signer, patch, how === 'repository')]),
+    ...(patch === undefined ? [] : [change(signer, patch, mode === 'repository')]),
   ];
   return `${[...lines, ...(next.length === 0 ? [] : ['', ...next])].join('\n')}\n`;
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { newKeys, renderKeys, rotationValue } from './rotate-tessera-key.ts';
 
 const now = new Date('2026-03-01T12:00:00Z');
-const manager = (...keys: object[]) =>
+const tessera = (...keys: object[]) =>
   ({ metadata: { name: 'alpha-tessera' }, spec: { keys } }) as unknown as TesseraNode;
 const sealed = { name: 'default', hsmSealed: { signerRef: { name: 's' } } };
 const inVault = { name: 'other', vault: {} };
@@ -16,15 +16,15 @@ const key = (name: string, current: boolean, createdAt?: string) => ({
 });
 
 test('builds a timestamped request for all keys or for one key', () => {
-  expect(rotationValue(manager(sealed, inVault), undefined, now)).toBe('2026-03-01T12:00:00.000Z');
-  expect(rotationValue(manager(sealed, inVault), 'default', now)).toBe('default@2026-03-01T12:00:00.000Z');
+  expect(rotationValue(tessera(sealed, inVault), undefined, now)).toBe('2026-03-01T12:00:00.000Z');
+  expect(rotationValue(tessera(sealed, inVault), 'default', now)).toBe('default@2026-03-01T12:00:00.000Z');
 });
 
 test('refuses unknown keys and keys that the operator does not manage', () => {
-  expect(() => rotationValue(manager(sealed), 'nope', now)).toThrow(/\bnope\b.*spec\.keys .*default/);
-  expect(() => rotationValue(manager(sealed, inVault), 'other', now)).toThrow(/\bother: .*vault/);
+  expect(() => rotationValue(tessera(sealed), 'nope', now)).toThrow(/\bnope\b.*spec\.keys .*default/);
+  expect(() => rotationValue(tessera(sealed, inVault), 'other', now)).toThrow(/\bother: .*vault/);
   expect(() =>
-    rotationValue(manager({ name: 'own', secretRef: { name: 'x', generate: false } }), undefined, now),
+    rotationValue(tessera({ name: 'own', secretRef: { name: 'x', generate: false } }), undefined, now),
   ).toThrow(/\bown: .*Secret/);
 });
 

@@ -57,9 +57,9 @@ async function waitFor(
   for (;;) {
     const { metadata, status } = await read(client, key);
     const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-    const made = newKeys(before, status?.keys ?? []);
-    const seen = ready?.observedGeneration === metadata.generation;
-    if (made.length > 0 && seen && ready?.status === 'True') return status?.keys ?? [];
+    const added = newKeys(before, status?.keys ?? []);
+    const observed = ready?.observedGeneration === metadata.generation;
+    if (added.length > 0 && observed && ready?.status === 'True') return status?.keys ?? [];
     if (performance.now() > deadline) {
       const keys = status?.conditions?.find(({ type }) => type === 'KeysAvailable');
       throw new Error(
@@ -104,17 +104,17 @@ Permissions: get and patch on tesseranodes.`,
     if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: expected a number of seconds`);
     const client = cluster(values);
     const key = { namespace: values.namespace, name };
-    const tell = (keys: Keys) =>
+    const print = (keys: Keys) =>
       process.stdout.write(output === 'json' ? `${JSON.stringify(keys, null, 2)}\n` : renderKeys(keys, new Date()));
     try {
-      const manager = await read(client, key);
-      await warnIfStale(client, [manager]);
-      const before = manager.status?.keys ?? [];
+      const tessera = await read(client, key);
+      await warnIfStale(client, [tessera]);
+      const before = tessera.status?.keys ?? [];
       if (values.list) {
-        tell(before);
+        print(before);
         return 0;
       }
-      const value = rotationValue(manager, values.key, new Date());
+      const value = rotationValue(tessera, values.key, new Date());
       await client.patch(
         TESSERANODES,
         key,
@@ -122,14 +122,14 @@ Permissions: get and patch on tesseranodes.`,
         { fieldManager: 'kubectl-quorum' },
       );
       if (seconds !== undefined) {
-        tell(await waitFor(client, key, before, seconds));
+        print(await waitFor(client, key, before, seconds));
         return 0;
       }
-      const asked = values.key ?? [...new Set(before.map((one) => generationOf(one.name).lineage))].join(', ');
+      const requested = values.key ?? [...new Set(before.map((one) => generationOf(one.name).lineage))].join(', ');
       process.stdout.write(
         output === 'json'
           ? `${JSON.stringify({ requested: value })}\n`
-          : `Requested a new key for TesseraNode ${name}${asked ? ` (${asked})` : ''}. Follow the rotation with kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
+          : `Requested a new key for TesseraNode ${name}${requested ? ` (${requested})` : ''}. Follow the rotation with kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
       );
       return 0;
     } finally {

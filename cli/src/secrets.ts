@@ -43,7 +43,7 @@ export async function readSpellings(
 ): Promise<string[]> {
   const spellings =
     file === undefined
-      ? [await askHidden(prompt, option, input, output)]
+      ? [await promptHidden(prompt, option, input, output)]
       : passwordSpellings(await readSecretFile(option, file, input));
   if (spellings[0] === '') throw new Error(`${prompt}: ${file ?? 'the input'} is empty`);
   return spellings;
@@ -72,7 +72,7 @@ const ENTER = new Set(['\r', '\n', '\u0004']);
 const BACKSPACE = new Set(['\u007f', '\b']);
 
 /** Reads a line without echo. @throws Error without a terminal */
-export function askHidden(prompt: string, option: string, input: Terminal, output: Writable): Promise<string> {
+export function promptHidden(prompt: string, option: string, input: Terminal, output: Writable): Promise<string> {
   if (input.isTTY !== true || input.setRawMode === undefined) {
     return Promise.reject(
       new Error(

@@ -29,7 +29,7 @@ const consortium = `check-${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
 const folder = mkdtempSync(join(tmpdir(), 'signer-check-'));
 const kubeconfig = join(folder, 'kubeconfig');
-const patience = { timeout: 60_000, interval: 50 };
+const waitOptions = { timeout: 60_000, interval: 50 };
 let client: KubeClient;
 let api: ApiClient;
 let operator: TestOperator;
@@ -66,7 +66,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, consortium);
   operator = await start();
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await vi.waitUntil(() => client.get(CONFIGMAPS, { namespace, name: 'organization-ca' }), patience);
+  await vi.waitUntil(() => client.get(CONFIGMAPS, { namespace, name: 'organization-ca' }), waitOptions);
   const module = {
     image: 'vendor:1',
     path: '/opt/vendor/module.so',
@@ -94,14 +94,14 @@ function command(...flags: string[]): Promise<{ code: number; stdout: string }> 
   });
 }
 
-const seen = new Set<string>();
+const jobUids = new Set<string>();
 
 async function nextJob(): Promise<Job> {
   const job = await vi.waitUntil(async () => {
     const found = await client.get(JOBS, { namespace, name: 'alpha-signer-check' });
-    return found && !seen.has(found.metadata.uid!) && found;
-  }, patience);
-  seen.add(job.metadata.uid!);
+    return found && !jobUids.has(found.metadata.uid!) && found;
+  }, waitOptions);
+  jobUids.add(job.metadata.uid!);
   return job;
 }
 
@@ -111,9 +111,9 @@ const mountedPins = (job: Job): string[] =>
     .flatMap(({ secret }) => secret!.items!.map(({ key }) => key));
 
 /** Creates the Job's pod, which Pod Security `restricted` must admit, and marks it terminated. */
-async function endPod(job: Job, service: PinOutcome): Promise<void> {
+async function terminatePod(job: Job, service: PinOutcome): Promise<void> {
   const { metadata, spec } = job.spec.template;
-  const own = { ...metadata, name: `check-${seen.size}`, namespace, ownerReferences: [controllerReference(job)] };
+  const own = { ...metadata, name: `check-${jobUids.size}`, namespace, ownerReferences: [controllerReference(job)] };
   const pod = await client.create(PODS, { apiVersion: 'v1', kind: 'Pod', metadata: own, spec });
   const refusal = { step: 'login', token: 'service', result: 'fail', message: 'Refused.', advice: 'Fix it.' } as const;
   const findings = service === 'refused' ? [refusal] : [];
@@ -136,7 +136,7 @@ it('lets a user without Secret access run checks, and tries a wrong PIN only onc
   expect(policy?.spec.egress).toMatchObject([{ to: [{ ipBlock: { cidr: '192.0.2.0/28' } }], ports: [{ port: 2223 }] }]);
   expect(job.spec.template.metadata!.labels).toMatchObject(policy!.spec.podSelector!.matchLabels!);
   await operator.stop();
-  await endPod(job, 'refused');
+  await terminatePod(job, 'refused');
   operator = await start();
   expect(await first).toEqual({
     code: 1,
@@ -148,17 +148,17 @@ it('lets a user without Secret access run checks, and tries a wrong PIN only onc
   const second = command();
   const again = await nextJob();
   expect(mountedPins(again)).toEqual(['account-pin']);
-  await endPod(again, 'untried');
+  await terminatePod(again, 'untried');
   await second;
 
   await setPins({ 'account-pin': 'right', 'service-pin': 'corrected' });
   const third = command('-o', 'json');
   const corrected = await nextJob();
   expect(mountedPins(corrected)).toEqual(['account-pin', 'service-pin']);
-  await endPod(corrected, 'accepted');
+  await terminatePod(corrected, 'accepted');
   const { code, stdout } = await third;
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { signer: 'alpha-signer', passed: true }]);
-  await vi.waitUntil(async () => !(await client.get(NETWORKPOLICIES, keyOf(policy!))), patience);
+  await vi.waitUntil(async () => !(await client.get(NETWORKPOLICIES, keyOf(policy!))), waitOptions);
 });
 
 const nightly = it.skipIf(process.env.QUORUM_NIGHTLY !== '1');

@@ -67,8 +67,8 @@ async function waitForReport(
   const end = performance.now() + seconds * 1000;
   while (performance.now() < end) {
     // Another user's request may have replaced ours. That request is newer, so its report is valid too.
-    const [asked, answer] = await Promise.all([read(checkNames.request(signer)), read(checkNames.report(signer))]);
-    if (answer?.report && answer.request === asked?.request) return JSON.parse(answer.report) as CheckReport;
+    const [request, response] = await Promise.all([read(checkNames.request(signer)), read(checkNames.report(signer))]);
+    if (response?.report && response.request === request?.request) return JSON.parse(response.report) as CheckReport;
     await sleep(POLL_MS);
   }
   throw new Error(

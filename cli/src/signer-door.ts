@@ -2,13 +2,13 @@ import { type Agent, request } from 'node:https';
 import { type Address, directAgent } from './route/agent.ts';
 
 /** The caller's JWT, and either a route's agent or what is needed to connect directly. */
-export type DoorOptions = { readonly token: string } & (
+export type GatewayClientOptions = { readonly token: string } & (
   | { readonly url: string; readonly agent: Agent }
   | (Address & { readonly ca: string })
 );
 
 /** An error response from the gateway. The message contains the cause and the remedy. */
-export class DoorError extends Error {
+export class GatewayError extends Error {
   override name = 'DoorError';
   readonly reason: string;
 
@@ -21,11 +21,11 @@ export class DoorError extends Error {
 }
 
 /** REST client for a signing gateway. */
-export class SignerDoor {
-  readonly #options: DoorOptions;
+export class GatewayClient {
+  readonly #options: GatewayClientOptions;
   readonly #agent: Agent;
 
-  constructor(options: DoorOptions) {
+  constructor(options: GatewayClientOptions) {
     this.#options = options;
     this.#agent = 'agent' in options ? options.agent : directAgent(options);
   }
@@ -56,9 +56,9 @@ export class SignerDoor {
           try {
             const chunks: Buffer[] = [];
             for await (const chunk of response) chunks.push(chunk as Buffer);
-            const answer = Buffer.concat(chunks).toString('utf8');
-            const value = answer === '' ? undefined : JSON.parse(answer);
-            if (response.statusCode! >= 400) reject(new DoorError(response.statusCode!, value ?? {}));
+            const responseText = Buffer.concat(chunks).toString('utf8');
+            const value = responseText === '' ? undefined : JSON.parse(responseText);
+            if (response.statusCode! >= 400) reject(new GatewayError(response.statusCode!, value ?? {}));
             else resolve(value as T);
           } catch (error) {
             reject(error);

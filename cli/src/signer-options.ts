@@ -3,7 +3,7 @@ import { outputOption } from './options.ts';
 import { readTokenFile } from './proxy/token-file.ts';
 import { routeOptions } from './route/options.ts';
 import { withRoute } from './route/route.ts';
-import { SignerDoor } from './signer-door.ts';
+import { GatewayClient } from './signer-door.ts';
 
 /** Options for the route to a gateway and for the caller's JWT. */
 export const gatewayOptions = { '--token-file <FILE>': 'File that contains your JWT', ...routeOptions } as const;
@@ -33,10 +33,10 @@ export const signerOptions = {
 
 export type Values = ValuesOf<typeof signerOptions>;
 
-export type DoorValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 'signer'>>;
+export type GatewayValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 'signer'>>;
 
 /** Reads the caller's JWT. @throws Error when there is no token */
-export async function tokenOf(values: DoorValues): Promise<string> {
+export async function tokenOf(values: GatewayValues): Promise<string> {
   const file = values['token-file'];
   if (file === undefined)
     throw new Error('--token-file is required. Pass a file that contains your JWT for this organization');
@@ -46,11 +46,11 @@ export async function tokenOf(values: DoorValues): Promise<string> {
 
 /** Calls `use` with the signer's gateway and the caller's JWT, then closes the route. */
 export async function withGateway<T>(
-  values: DoorValues,
-  use: (door: SignerDoor, token: string, signer: string | undefined) => Promise<T>,
+  values: GatewayValues,
+  use: (gateway: GatewayClient, token: string, signer: string | undefined) => Promise<T>,
 ): Promise<T> {
   const token = await tokenOf(values);
-  return withRoute(values, ({ url, agent, signer }) => use(new SignerDoor({ url, agent, token }), token, signer));
+  return withRoute(values, ({ url, agent, signer }) => use(new GatewayClient({ url, agent, token }), token, signer));
 }
 
 type SecretOption = 'password-file' | 'new-password-file' | 'pin-file' | 'code-file';

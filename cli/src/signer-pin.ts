@@ -3,7 +3,7 @@ import { decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/fo
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { cluster } from './options.ts';
 import { readSecretFile } from './secrets.ts';
-import { DoorError, type SignerDoor } from './signer-door.ts';
+import { type GatewayClient, GatewayError } from './signer-door.ts';
 import type { Values } from './signer-options.ts';
 
 export interface CurrentPin {
@@ -24,7 +24,7 @@ interface PinSource {
  * PINs, so only one encoding is tried, and the user must choose if either could be right.
  * @throws Error with a remedy
  */
-export async function currentPin(values: Values, door: SignerDoor): Promise<CurrentPin> {
+export async function currentPin(values: Values, gateway: GatewayClient): Promise<CurrentPin> {
   const { 'pin-encoding': chosen, 'pin-file': file } = values;
   if (chosen !== undefined && chosen !== 'text' && chosen !== 'raw') {
     throw new Error('--pin-encoding must be text or raw');
@@ -32,13 +32,13 @@ export async function currentPin(values: Values, door: SignerDoor): Promise<Curr
   const { name, text, raw } = await (file === undefined ? fromSecret(values) : fromFile(file));
   if (text === '') throw new Error(`${name} is empty. Write the account token's PIN to it`);
   const problem = `${name} has a byte order mark, UTF-16 or extra white space, which earlier versions made part of the PIN`;
-  if (text !== raw && chosen === undefined && (await mayHaveChangedPin(door))) {
+  if (text !== raw && chosen === undefined && (await mayHaveChangedPin(gateway))) {
     throw new Error(
       `${problem}. If an earlier version of kubectl quorum set the PIN from this file, add --pin-encoding raw. Otherwise add --pin-encoding text. No PIN was tried`,
     );
   }
   const rethrow = (error: unknown): never => {
-    if (text === raw || chosen !== undefined || !(error instanceof DoorError) || error.reason !== 'wrong_pin')
+    if (text === raw || chosen !== undefined || !(error instanceof GatewayError) || error.reason !== 'wrong_pin')
       throw error;
     throw new Error(`${error.message} ${problem}. If such a version set this PIN, add --pin-encoding raw`, {
       cause: error,
@@ -48,13 +48,13 @@ export async function currentPin(values: Values, door: SignerDoor): Promise<Curr
 }
 
 /** The first `init` stores credential version 1. An older gateway does not report the version. */
-async function mayHaveChangedPin(door: SignerDoor): Promise<boolean> {
+async function mayHaveChangedPin(gateway: GatewayClient): Promise<boolean> {
   try {
-    const { credentialVersion } = await door.call<{ credentialVersion?: number }>('GET', '/v1/users');
+    const { credentialVersion } = await gateway.call<{ credentialVersion?: number }>('GET', '/v1/users');
     return credentialVersion === undefined || credentialVersion > 1;
   } catch (error) {
     // A disabled administrator may run init, but not list users.
-    if (error instanceof DoorError && error.reason === 'user_disabled') return true;
+    if (error instanceof GatewayError && error.reason === 'user_disabled') return true;
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
   makeIssuer,
   post,
@@ -26,7 +26,7 @@ const program = fileURLToPath(new URL('./main.ts', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'quorum-signer-cli-'));
 let pki: TestPki;
 let token: TestToken;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let bearer: string;
 
@@ -60,7 +60,7 @@ async function as(user: string, ...args: string[]): Promise<Output> {
   try {
     const code = await signer([
       ...args,
-      ...['--url', `https://127.0.0.1:${door.ports.door}`, '--tls-server-name', 'localhost'],
+      ...['--url', `https://127.0.0.1:${gateway.ports.door}`, '--tls-server-name', 'localhost'],
       ...['--ca-file', pki.file('organization-ca.crt'), '--token-file', join(folder, `${user}.jwt`)],
     ]);
     return { code, stdout, stderr: '' };
@@ -77,7 +77,7 @@ beforeAll(async () => {
     issuers: issuer.config,
     signer: tokenSigner(token),
   });
-  door = await startDoor(config, createLogger('silent', 'door'));
+  gateway = await startGateway(config, createLogger('silent', 'door'));
   const response = JSON.stringify({ access_token: await issuer.token('admin', 'rpc://eth_* signer:admin') });
   file('admin.jwt', Buffer.from(`\uFEFF${response}\r\n`, 'utf16le'));
   bearer = await issuer.token('alice', 'rpc://eth_*');
@@ -87,14 +87,14 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   pki?.remove();
   for (const each of [folder, token?.directory]) if (each) rmSync(each, { recursive: true, force: true });
 });
 
 const signing = (session: string) =>
   post(
-    door.ports.door,
+    gateway.ports.door,
     pki,
     rpc('eth_signTransaction', [{ from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0' }]),
     { token: bearer, headers: { 'quorum-session': session } },
@@ -163,7 +163,7 @@ describe('the user lifecycle', () => {
 describe('files with a byte order mark', () => {
   const rest = async (user: string, path: string, body: object, headers = {}) => {
     const token = await issuer.token(user, 'rpc://eth_* signer:admin');
-    return (await post(door.ports.door, pki, body, { path, token, headers })).status;
+    return (await post(gateway.ports.door, pki, body, { path, token, headers })).status;
   };
   const admin = ['--password-file', join(folder, 'admin.password')];
 
@@ -187,11 +187,11 @@ describe('files with a byte order mark', () => {
     const keys = await makeNetworkKeys(device, partition, ['default']);
     const options = { ...device.options(partition), pinFile: device.pinFile(partition.serial) };
     const config = testConfig(pki, { issuers: issuer.config, signer: tokenSigner({ options, record: { keys } }) });
-    const withSoftHsm = door;
-    door = await startDoor(config, createLogger('silent', 'door'), { hsmTuning: { passwordIterations: 1_000 } });
+    const withSoftHsm = gateway;
+    gateway = await startGateway(config, createLogger('silent', 'door'), { hsmTuning: { passwordIterations: 1_000 } });
     onTestFinished(async () => {
-      await door.stop();
-      door = withSoftHsm;
+      await gateway.stop();
+      gateway = withSoftHsm;
       device.remove();
     });
     const init = ['init', '--new-password-file', join(folder, 'admin.password')];
@@ -201,10 +201,10 @@ describe('files with a byte order mark', () => {
     const proof = { 'quorum-password': encodeURIComponent('the administrator’s words') };
     expect(await rest('admin', '/v1/pin', { pin: '\uFEFF27182818 ' }, proof)).toBe(200);
     const pin = ['--pin-file', file('marked.pin', '\uFEFF27182818 \r\n')];
-    const question = /^--pin-file .*--pin-encoding raw.*--pin-encoding text/;
-    expect((await as('admin', 'pin', 'rotate', '--changed-at-token', ...admin, ...pin)).stderr).toMatch(question);
+    const encodingPrompt = /^--pin-file .*--pin-encoding raw.*--pin-encoding text/;
+    expect((await as('admin', 'pin', 'rotate', '--changed-at-token', ...admin, ...pin)).stderr).toMatch(encodingPrompt);
     expect((await as('admin', 'delete', 'admin', '--force')).stderr).toBe('');
-    expect((await as('admin', ...init, ...pin)).stderr).toMatch(question);
+    expect((await as('admin', ...init, ...pin)).stderr).toMatch(encodingPrompt);
     expect((await as('admin', ...init, ...pin, '--pin-encoding', 'raw')).stderr).toBe('');
 
     expect((await as('admin', 'pin', 'rotate', ...admin, ...pin)).stderr).toBe('');
@@ -222,11 +222,11 @@ test('names missing options, and refuses a password as an argument', async () =>
   expect(argument.stderr).toContain("'--password'");
   const noTerminal = await as('alice', 'session');
   expect(noTerminal.stderr).toMatch(/terminal.*--password-file FILE/);
-  const stranger = signer([
-    ...['sessions', '--url', `https://127.0.0.1:${door.ports.door}`],
+  const withWrongCa = signer([
+    ...['sessions', '--url', `https://127.0.0.1:${gateway.ports.door}`],
     ...['--ca-file', pki.file('operator-ca.crt'), '--token-file', join(folder, 'alice.jwt')],
   ]);
-  await expect(stranger).rejects.toThrow(/--ca-file.*--tls-server-name/);
+  await expect(withWrongCa).rejects.toThrow(/--ca-file.*--tls-server-name/);
 });
 
 describe('terminal prompts', () => {

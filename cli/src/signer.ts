@@ -3,7 +3,7 @@ import { command, type Runnable } from './command-line.ts';
 import { readSession } from './proxy/files.ts';
 import { readNewSecret, readSecret, readSpellings } from './secrets.ts';
 import { check } from './signer-check.ts';
-import { DoorError, type SignerDoor } from './signer-door.ts';
+import { type GatewayClient, GatewayError } from './signer-door.ts';
 import { signerOptions, sourceOf, type Values, withGateway } from './signer-options.ts';
 import { currentPin } from './signer-pin.ts';
 
@@ -28,7 +28,7 @@ interface Session {
 interface Run {
   readonly values: Values;
   readonly rest: string[];
-  readonly door: SignerDoor;
+  readonly door: GatewayClient;
   readonly token: string;
   print(value: unknown, text: string): void;
 }
@@ -83,8 +83,8 @@ Permissions: access to the gateway (docs/route.md). init also needs get on hsmsi
     const print = (value: unknown, text: string) => {
       process.stdout.write(values.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : `${text}\n`);
     };
-    await withGateway(values, (door, token, chosen) =>
-      action({ values: { ...values, signer: chosen }, rest, door, token, print }),
+    await withGateway(values, (gateway, token, chosen) =>
+      action({ values: { ...values, signer: chosen }, rest, door: gateway, token, print }),
     );
     return 0;
   },
@@ -107,7 +107,7 @@ async function withPassword<T>([first, ...others]: string[], call: (password: st
   try {
     return await call(first!);
   } catch (error) {
-    if (others.length === 0 || !(error instanceof DoorError) || error.reason !== 'wrong_password') throw error;
+    if (others.length === 0 || !(error instanceof GatewayError) || error.reason !== 'wrong_password') throw error;
     return withPassword(others, call);
   }
 }
@@ -127,10 +127,10 @@ function seconds({ seconds: text }: Values): { seconds?: number } {
   return { seconds: Number(text) };
 }
 
-async function init({ values, door, print }: Run): Promise<void> {
-  const current = await currentPin(values, door);
+async function init({ values, door: gateway, print }: Run): Promise<void> {
+  const current = await currentPin(values, gateway);
   const chosen = await newPasswordOf(values);
-  const user = await door
+  const user = await gateway
     .call<User>('POST', '/v1/bootstrap', { pin: current.pin, password: chosen })
     .catch(current.rethrow);
   print(
@@ -140,24 +140,24 @@ async function init({ values, door, print }: Run): Promise<void> {
 }
 
 async function invite(run: Run): Promise<void> {
-  const { values, rest, door, token, print } = run;
+  const { values, rest, door: gateway, token, print } = run;
   const [subject] = rest;
   if (subject === undefined)
     throw new Error('usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the "sub" claim of the user’s JWTs');
   const body = { issuer: values.issuer ?? issuerOf(token), subject, role: values.role, ...seconds(values) };
-  const made = await withProof(run, (proof) =>
-    door.call<{ code: string; expiresAt: string; user: User }>('POST', '/v1/users', body, proof),
+  const invitation = await withProof(run, (proof) =>
+    gateway.call<{ code: string; expiresAt: string; user: User }>('POST', '/v1/users', body, proof),
   );
   const file = values['code-file'];
   if (file === undefined)
     return print(
-      made,
-      `${made.code}\n\nOnly ${subject} can use this code, and only once. It expires at ${made.expiresAt}.`,
+      invitation,
+      `${invitation.code}\n\nOnly ${subject} can use this code, and only once. It expires at ${invitation.expiresAt}.`,
     );
-  await writePrivate(file, made.code);
+  await writePrivate(file, invitation.code);
   print(
-    { user: made.user, expiresAt: made.expiresAt },
-    `Wrote the invitation code for ${subject} to ${file}. It expires at ${made.expiresAt}.`,
+    { user: invitation.user, expiresAt: invitation.expiresAt },
+    `Wrote the invitation code for ${subject} to ${file}. It expires at ${invitation.expiresAt}.`,
   );
 }
 
@@ -177,22 +177,22 @@ async function writePrivate(file: string, secret: string): Promise<void> {
   await chmod(file, 0o600); // `mode` does not apply to an existing file.
 }
 
-async function enrol({ values, door, print }: Run): Promise<void> {
+async function enrol({ values, door: gateway, print }: Run): Promise<void> {
   const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
   const chosen = await newPasswordOf(values);
-  const user = await door.call<User>('POST', '/v1/enrolments', { code, password: chosen });
+  const user = await gateway.call<User>('POST', '/v1/enrolments', { code, password: chosen });
   print(user, `${user.subject} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
 }
 
 async function session(run: Run): Promise<void> {
-  const { values, rest, door, print } = run;
+  const { values, rest, door: gateway, print } = run;
   if (rest[0] === 'close') {
     if (values['session-file'] === undefined) throw new Error('session close needs --session-file FILE');
-    await withProof(run, (proof) => door.call('DELETE', '/v1/sessions/current', undefined, proof));
+    await withProof(run, (proof) => gateway.call('DELETE', '/v1/sessions/current', undefined, proof));
     return print({ closed: true }, 'The session is closed.');
   }
   const opened = await withPassword(await passwordOf(values), (password) =>
-    door.call<{ id: string; secret: string; expiresAt: string }>('POST', '/v1/sessions', {
+    gateway.call<{ id: string; secret: string; expiresAt: string }>('POST', '/v1/sessions', {
       password,
       ...seconds(values),
     }),
@@ -206,51 +206,54 @@ async function session(run: Run): Promise<void> {
   );
 }
 
-async function sessions({ values, door, print }: Run): Promise<void> {
-  const found = await door.call<{ sessions: Session[] }>('GET', `/v1/sessions${values.all ? '?all=true' : ''}`);
+async function sessions({ values, door: gateway, print }: Run): Promise<void> {
+  const found = await gateway.call<{ sessions: Session[] }>('GET', `/v1/sessions${values.all ? '?all=true' : ''}`);
   const rows = found.sessions.map(
     ({ id, subject, node, expiresAt }) => `${id}  ${subject}  ${node}  until ${expiresAt}`,
   );
   print(found, rows.join('\n') || 'No open sessions.');
 }
 
-async function password({ values, door, print }: Run): Promise<void> {
+async function password({ values, door: gateway, print }: Run): Promise<void> {
   const given = await passwordOf(values);
   const chosen = await newPasswordOf(values);
-  await withPassword(given, (password) => door.call('POST', '/v1/password', { password, newPassword: chosen }));
+  await withPassword(given, (password) => gateway.call('POST', '/v1/password', { password, newPassword: chosen }));
   print({ changed: true }, 'The password was changed, and your sessions were closed.');
 }
 
 async function pin(run: Run): Promise<void> {
-  const { values, rest, door, print } = run;
+  const { values, rest, door: gateway, print } = run;
   if (rest[0] !== 'rotate') throw new Error('usage: kubectl quorum signer pin rotate');
   const { 'pin-file': file, 'changed-at-token': changedAtToken } = values;
   if (changedAtToken && file === undefined)
     throw new Error("--changed-at-token needs --pin-file FILE with the token's PIN");
   if (!changedAtToken && values['pin-encoding'] === 'raw')
     throw new Error('--pin-encoding raw is only for a PIN that the token already has. Remove the option');
-  const current = changedAtToken ? await currentPin(values, door) : undefined;
+  const current = changedAtToken ? await currentPin(values, gateway) : undefined;
   const given =
     current?.pin ??
     (file === undefined ? undefined : (await readNewSecret(sourceOf(values, 'pin-file', 'New PIN'))).trim());
   const { version } = await withProof(run, (proof) =>
-    door.call<{ version: number }>('POST', '/v1/pin', { pin: given, changedAtToken }, proof),
+    gateway.call<{ version: number }>('POST', '/v1/pin', { pin: given, changedAtToken }, proof),
   ).catch(current?.rethrow);
   print({ version }, `The PIN was changed (credential version ${version}). Passwords and sessions remain valid.`);
 }
 
-const listUsers = (door: SignerDoor) => door.call<{ users: User[] }>('GET', '/v1/users');
+const listUsers = (gateway: GatewayClient) => gateway.call<{ users: User[] }>('GET', '/v1/users');
 
-async function users({ door, print }: Run): Promise<void> {
-  const found = await listUsers(door);
+async function users({ door: gateway, print }: Run): Promise<void> {
+  const found = await listUsers(gateway);
   const rows = found.users.map(({ id, subject, role, state }) => `${id}  ${role}  ${state}  ${subject}`);
   print(found, rows.join('\n') || 'No users found. Create the first administrator with kubectl quorum signer init.');
 }
 
-async function changeUser({ values, rest, door, print }: Run, action: 'disable' | 'enable' | 'delete'): Promise<void> {
+async function changeUser(
+  { values, rest, door: gateway, print }: Run,
+  action: 'disable' | 'enable' | 'delete',
+): Promise<void> {
   const [who] = rest;
   if (who === undefined) throw new Error(`usage: kubectl quorum signer ${action} SUBJECT|ID`);
-  const found = (await listUsers(door)).users.filter(
+  const found = (await listUsers(gateway)).users.filter(
     ({ id, subject, issuer }) => id === who || (subject === who && (values.issuer ?? issuer) === issuer),
   );
   const [user, ...others] = found;
@@ -258,8 +261,8 @@ async function changeUser({ values, rest, door, print }: Run, action: 'disable' 
   if (others.length > 0)
     throw new Error(`${found.length} users have the subject ${who}. Pass --issuer URL, or use the user's ID`);
   const force = values.force ? '?force=true' : '';
-  if (action === 'delete') await door.call('DELETE', `/v1/users/${user.id}${force}`);
-  else await door.call('POST', `/v1/users/${user.id}/${action}${force}`);
+  if (action === 'delete') await gateway.call('DELETE', `/v1/users/${user.id}${force}`);
+  else await gateway.call('POST', `/v1/users/${user.id}/${action}${force}`);
   const done = { disable: 'disabled, and their sessions are closed', enable: 'enabled', delete: 'deleted' }[action];
   print({ id: user.id, action }, `${user.subject} is ${done}.`);
 }

@@ -6,13 +6,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import packageFile from '../package.json' with { type: 'json' };
 import { report } from '../test/checklist/testing.ts';
 import { renderHtml } from './checklist/html.ts';
-import { unsigned } from './checklist/signature.ts';
-import { viewOf } from './checklist/view.ts';
+import { unsignedFooter } from './checklist/signature.ts';
+import { buildView } from './checklist/view.ts';
 import { commands } from './commands.ts';
 
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));
-const made = join(folder, 'kubectl-quorum');
+const packageDirectory = join(folder, 'kubectl-quorum');
 /** The bundle as users install it: a single file with no node_modules beside it. */
 const file = join(folder, 'bin', 'kubectl-quorum');
 
@@ -39,7 +39,7 @@ beforeAll(() => {
   });
   expect(built.status, built.stderr).toBe(0);
   mkdirSync(join(folder, 'bin'));
-  copyFileSync(join(made, 'kubectl-quorum'), file);
+  copyFileSync(join(packageDirectory, 'kubectl-quorum'), file);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -48,9 +48,9 @@ test('the bundle runs standalone and has its version built in', () => {
 });
 
 test('the npm package installs offline and has no dependencies', () => {
-  const { dependencies, scripts, engines } = JSON.parse(readFileSync(join(made, 'package.json'), 'utf8'));
+  const { dependencies, scripts, engines } = JSON.parse(readFileSync(join(packageDirectory, 'package.json'), 'utf8'));
   expect({ dependencies, scripts }).toEqual({});
-  const packed = execute('npm', 'pack', made, '--silent');
+  const packed = execute('npm', 'pack', packageDirectory, '--silent');
   expect(packed, packed.stderr).toMatchObject({ status: 0 });
   const prefix = join(folder, 'prefix');
   const installed = execute('npm', 'install', '--global', '--offline', '--prefix', prefix, `./${packed.stdout.trim()}`);
@@ -136,14 +136,14 @@ test.each([
   ['relay --to alpha-signer', /--to alpha-signer: .*HOST:PORT/],
   ['relay --to alpha-signer:8443 --listen 99999', /--listen 99999: .*port/],
   ['signer users --token-file LICENSE', /--token-file LICENSE: .*JWT/],
-])('%s fails with the expected syntax', (command, told) => {
+])('%s fails with the expected syntax', (command, message) => {
   copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
-  expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(told) });
+  expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(message) });
 });
 
 test('checklist verify works without a cluster', () => {
   const page = join(folder, 'page.html');
-  writeFileSync(page, renderHtml(viewOf(report(), new Date())) + unsigned);
+  writeFileSync(page, renderHtml(buildView(report(), new Date())) + unsignedFooter);
   expect(run('checklist', 'verify', page)).toMatchObject({
     status: 1,
     stdout: expect.stringContaining('not signed'),

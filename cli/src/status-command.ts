@@ -2,8 +2,8 @@ import { command, type Runnable } from './command-line.ts';
 import { readFreshness } from './freshness.ts';
 import { namespaceOptions, namespacesOf } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
-import { membersOf, named, readChecklistTimes, readNetwork, selected } from './read.ts';
-import { isHealthy, renderStatus, unattended } from './status.ts';
+import { membersOf, readChecklistTimes, readNetwork, selectNetwork, withConsortium } from './read.ts';
+import { isHealthy, overdueChecklists, renderStatus } from './status.ts';
 
 export const status: Runnable = command({
   name: 'status',
@@ -27,13 +27,13 @@ Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With
     const client = cluster(values);
     try {
       const [read, checklists] = await Promise.all([readNetwork(client, namespaces), readChecklistTimes(client)]);
-      const state = named(read, name);
-      const shown = selected(state, name, namespaces);
+      const state = withConsortium(read, name);
+      const shown = selectNetwork(state, name, namespaces);
       const resources = [...shown.consortiums, ...membersOf(shown)];
       const now = new Date();
       // If nothing is selected, take the operator's namespace from the unselected Consortiums.
       const reporting = resources.length > 0 ? resources : state.consortiums;
-      const freshness = await readFreshness(client, reporting, unattended(shown, now, checklists));
+      const freshness = await readFreshness(client, reporting, overdueChecklists(shown, now, checklists));
       process.stdout.write(
         values.output === 'json'
           ? `${JSON.stringify({ ...state, freshness }, null, 2)}\n`

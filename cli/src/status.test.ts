@@ -1,7 +1,7 @@
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import { describe, expect, test } from 'vitest';
 import { namespacesOf } from './namespaces.ts';
-import { membersOf, type NetworkState, selected } from './read.ts';
+import { membersOf, type NetworkState, selectNetwork } from './read.ts';
 import { isHealthy, renderStatus } from './status.ts';
 import { renderValidators } from './validators.ts';
 
@@ -29,8 +29,8 @@ function network(): NetworkState {
   const node = (organization: string, role: 'Validator' | 'Member', spec: object = {}) => {
     const validator = role === 'Validator';
     const lastBlock = { number: 103, time: '2026-01-01T00:00:05Z' };
-    const seat = condition('InValidatorSet', validator ? 'True' : 'False', validator ? 'InSet' : 'NotInSet');
-    const stored = status({ peers: 4, validator, lastBlock }, seat, condition('Sealing', 'True', 'RecentBlocks'));
+    const membership = condition('InValidatorSet', validator ? 'True' : 'False', validator ? 'InSet' : 'NotInSet');
+    const stored = status({ peers: 4, validator, lastBlock }, membership, condition('Sealing', 'True', 'RecentBlocks'));
     return member('QuorumNode', organization, role.toLowerCase(), { role, ...spec }, stored);
   };
   const validators = ORGANIZATIONS.map((organization) => ({ organization, node: `${organization}-validator` }));
@@ -69,7 +69,7 @@ function inNamespace(state: NetworkState, namespace: string): NetworkState {
     all.filter(({ metadata }) => metadata.namespace === namespace);
   const { quorumNodes, tesseraNodes, hsmSigners } = state;
   const read = { quorumNodes: only(quorumNodes), tesseraNodes: only(tesseraNodes), hsmSigners: only(hsmSigners) };
-  return selected({ ...state, ...read }, undefined, [namespace]);
+  return selectNetwork({ ...state, ...read }, undefined, [namespace]);
 }
 
 describe('a healthy network', () => {

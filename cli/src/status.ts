@@ -6,8 +6,8 @@ import { renderCounts } from './checklist/summary.ts';
 import { staleness } from './checklist/view.ts';
 import { type Freshness, renderFreshness } from './freshness.ts';
 import { namespaceOf, noneFound, organizationsIn } from './namespaces.ts';
-import { type Kept, membersOf, type NetworkState, withMembers } from './read.ts';
-import { tellRight } from './rights.ts';
+import { type ChecklistHeartbeat, membersOf, type NetworkState, withMembers } from './read.ts';
+import { explainMissingPermission } from './rights.ts';
 import { blockCells, isSealing, renderChain, renderSealing } from './status/chain.ts';
 import { conditionOf, isReady, qualifiedName, type Resource } from './status/conditions.ts';
 import { type Problem, problemsOf, renderProblem, warningsAbout } from './status/problems.ts';
@@ -22,7 +22,7 @@ interface Network {
   readonly consortium: Consortium | undefined;
   readonly state: NetworkState;
   readonly resources: readonly Resource[];
-  readonly checklist: Kept | undefined;
+  readonly checklist: ChecklistHeartbeat | undefined;
 }
 
 interface Context {
@@ -39,19 +39,25 @@ interface Context {
 export function renderStatus(
   state: NetworkState,
   now: Date,
-  checklists: ReadonlyMap<string, Kept> = new Map(),
+  checklists: ReadonlyMap<string, ChecklistHeartbeat> = new Map(),
   freshness?: Freshness,
   namespaces: readonly string[] = [],
 ): string {
   const warning = freshness ? renderFreshness(freshness) : '';
-  const missing = state.missing.map((right) => `Incomplete output: ${tellRight(right)}\n`).join('');
+  const missing = state.missing
+    .map((permission) => `Incomplete output: ${explainMissingPermission(permission)}\n`)
+    .join('');
   const networks = networksOf(state, checklists).map((one) => renderNetwork(one, { now, freshness, namespaces }));
   const nothing = noneFound(namespaces.length === 0 ? 'Consortium' : 'resources', namespaces);
   return `${warning}${networks.join('\n') + missing || nothing}`;
 }
 
 /** Whether all resources could be read and none has a problem. Warnings are not problems. */
-export function isHealthy(state: NetworkState, now: Date, checklists: ReadonlyMap<string, Kept> = new Map()): boolean {
+export function isHealthy(
+  state: NetworkState,
+  now: Date,
+  checklists: ReadonlyMap<string, ChecklistHeartbeat> = new Map(),
+): boolean {
   return state.missing.length === 0 && networksOf(state, checklists).every((one) => allProblems(one, now).length === 0);
 }
 
@@ -59,13 +65,17 @@ export function isHealthy(state: NetworkState, now: Date, checklists: ReadonlyMa
  * Describes each checklist that has missed its heartbeat. This also detects an operator that holds its Lease but does
  * no work.
  */
-export function unattended(state: NetworkState, now: Date, checklists: ReadonlyMap<string, Kept>): string[] {
+export function overdueChecklists(
+  state: NetworkState,
+  now: Date,
+  checklists: ReadonlyMap<string, ChecklistHeartbeat>,
+): string[] {
   return networksOf(state, checklists)
     .filter((network) => overdue(network, now).length > 0)
     .map(({ name }) => `the checklist of Consortium ${name} is overdue.`);
 }
 
-function networksOf(state: NetworkState, checklists: ReadonlyMap<string, Kept>): Network[] {
+function networksOf(state: NetworkState, checklists: ReadonlyMap<string, ChecklistHeartbeat>): Network[] {
   const names = new Set([
     ...state.consortiums.map(({ metadata }) => metadata.name),
     ...membersOf(state).map(({ spec }) => spec.consortiumRef.name),
@@ -131,14 +141,14 @@ function overview(consortium: Consortium, network: Network, { now, freshness }: 
   ])}`;
 }
 
-function checklistRow({ status }: Consortium, kept: Kept | undefined, now: Date): Row[] {
+function checklistRow({ status }: Consortium, heartbeat: ChecklistHeartbeat | undefined, now: Date): Row[] {
   if (status?.checklist === undefined) return [];
   const { failing, relaxed = 0, ...rest } = status.checklist;
   const counts = renderCounts({ ...rest, relaxed, faults: failing - relaxed });
   // Show the age only if stale. A current report is rewritten when a result changes, so its age is not the age of the
   // checks.
-  const isStale = kept !== undefined && staleness(kept, now) !== undefined;
-  return [['Checklist:', isStale ? `stale; ${age(new Date(kept.generatedAt), now)} ago, ${counts}` : counts]];
+  const isStale = heartbeat !== undefined && staleness(heartbeat, now) !== undefined;
+  return [['Checklist:', isStale ? `stale; ${age(new Date(heartbeat.generatedAt), now)} ago, ${counts}` : counts]];
 }
 
 function organizationRows(consortium: Consortium, state: NetworkState, namespaces: readonly string[]): Row[] {

@@ -4,8 +4,8 @@ import { command, type Runnable } from './command-line.ts';
 import { readFreshness, renderFreshness } from './freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
-import { type NetworkState, readNetwork, selected } from './read.ts';
-import { tellRight } from './rights.ts';
+import { type NetworkState, readNetwork, selectNetwork } from './read.ts';
+import { explainMissingPermission } from './rights.ts';
 import { count, oneLine, table } from './table.ts';
 
 /**
@@ -81,10 +81,12 @@ export function renderValidators(
   state: Pick<NetworkState, 'consortiums' | 'quorumNodes' | 'missing'>,
   namespaces: readonly string[] = [],
 ): string {
-  const missing = state.missing.map((right) => `Incomplete output: ${tellRight(right)}\n`).join('');
+  const missing = state.missing
+    .map((permission) => `Incomplete output: ${explainMissingPermission(permission)}\n`)
+    .join('');
   if (state.consortiums.length === 0)
     return missing || noneFound(namespaces.length === 0 ? 'Consortium' : 'validators', namespaces);
-  const word = (value: boolean | undefined) => (value === undefined ? '-' : value ? 'yes' : 'no');
+  const yesNo = (value: boolean | undefined) => (value === undefined ? '-' : value ? 'yes' : 'no');
   const tables = state.consortiums.map((consortium) => {
     const rows = validatorRows(consortium, state.quorumNodes, namespaces);
     const declared = consortium.spec.validators.length;
@@ -99,9 +101,9 @@ export function renderValidators(
           row.organization,
           row.node ?? '(other cluster)',
           row.address ?? '-',
-          word(row.declared),
-          word(row.inSet),
-          word(row.inSet === false ? false : row.sealing),
+          yesNo(row.declared),
+          yesNo(row.inSet),
+          yesNo(row.inSet === false ? false : row.sealing),
           oneLine(row.why ?? '-'),
         ]),
       ]),
@@ -125,7 +127,7 @@ Permissions: list on consortiums and quorumnodes.`,
     const namespaces = namespacesOf(values);
     const client = cluster(values);
     try {
-      const state = selected(await readNetwork(client, namespaces), name, namespaces);
+      const state = selectNetwork(await readNetwork(client, namespaces), name, namespaces);
       const { consortiums, quorumNodes: nodes } = state;
       const missing = state.missing.filter(({ resource }) => ['consortiums', 'quorumnodes'].includes(resource));
       const freshness = await readFreshness(client, [...consortiums, ...nodes]);
@@ -137,7 +139,7 @@ Permissions: list on consortiums and quorumnodes.`,
         process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
         // The JSON array cannot carry this warning, and an empty array alone would suggest that there are no
         // validators.
-        for (const right of missing) console.error(`Incomplete output: ${tellRight(right)}`);
+        for (const permission of missing) console.error(`Incomplete output: ${explainMissingPermission(permission)}`);
       } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, missing }, namespaces));
       return 0;
     } finally {

@@ -67,9 +67,14 @@ function wrong(schema: StructuralSchema): fc.Arbitrary<unknown> {
 }
 
 /** Lists every path in a schema at which a value can be varied. `0` stands for a list's first entry. */
-export function places(schema: StructuralSchema, path: string[] = []): { path: string[]; schema: StructuralSchema }[] {
-  const children = Object.entries(schema.properties ?? {}).flatMap(([name, child]) => places(child, [...path, name]));
-  const entries = schema.items === undefined ? [] : places(schema.items, [...path, '0']);
+export function schemaPaths(
+  schema: StructuralSchema,
+  path: string[] = [],
+): { path: string[]; schema: StructuralSchema }[] {
+  const children = Object.entries(schema.properties ?? {}).flatMap(([name, child]) =>
+    schemaPaths(child, [...path, name]),
+  );
+  const entries = schema.items === undefined ? [] : schemaPaths(schema.items, [...path, '0']);
   return [{ path, schema }, ...children, ...entries];
 }
 

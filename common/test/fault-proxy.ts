@@ -13,7 +13,7 @@ export type Fault =
   /** Responds with 200 and an empty body. */
   | { kind: 'empty' };
 
-export interface SeenRequest {
+export interface RecordedRequest {
   method: string;
   path: string;
   query: URLSearchParams;
@@ -22,9 +22,9 @@ export interface SeenRequest {
 
 /** Fault-injecting proxy in front of a real API server, for client tests. Clients connect over plain HTTP. */
 export class FaultProxy {
-  readonly seen: SeenRequest[] = [];
+  readonly requests: RecordedRequest[] = [];
   /** Chooses the fault for each request. Returning undefined forwards the request. */
-  fault: (request: SeenRequest) => Fault | undefined = () => undefined;
+  fault: (request: RecordedRequest) => Fault | undefined = () => undefined;
   readonly #server: Server;
   readonly #watches = new Set<{ response: ServerResponse; upstream: IncomingMessage }>();
 
@@ -32,24 +32,24 @@ export class FaultProxy {
     const access = kubeconfigAccess(kubeconfig);
     this.#server = createServer((request, response) => {
       const url = new URL(request.url ?? '/', 'http://proxy');
-      const seen: SeenRequest = {
+      const recorded: RecordedRequest = {
         method: request.method ?? 'GET',
         path: url.pathname,
         query: url.searchParams,
         isWatch: url.searchParams.get('watch') === 'true',
       };
-      this.seen.push(seen);
-      const fault = this.fault(seen);
+      this.requests.push(recorded);
+      const fault = this.fault(recorded);
       if (fault !== undefined) {
-        answerFault(fault, response);
+        injectFault(fault, response);
         return;
       }
       void access.current().then(({ server, tls, headers }) => {
         const target = new URL(request.url ?? '/', server);
         const forwarded = httpsRequest(
           target,
-          { ...tls, method: seen.method, headers: { ...request.headers, ...headers, host: target.host } },
-          (upstream) => this.#answer(seen, upstream, response),
+          { ...tls, method: recorded.method, headers: { ...request.headers, ...headers, host: target.host } },
+          (upstream) => this.#forwardResponse(recorded, upstream, response),
         );
         forwarded.on('error', () => response.destroy());
         request.pipe(forwarded);
@@ -71,12 +71,12 @@ export class FaultProxy {
     return this.#watches.size;
   }
 
-  get watches(): SeenRequest[] {
-    return this.seen.filter(({ isWatch }) => isWatch);
+  get watches(): RecordedRequest[] {
+    return this.requests.filter(({ isWatch }) => isWatch);
   }
 
-  get lists(): SeenRequest[] {
-    return this.seen.filter(({ method, isWatch }) => method === 'GET' && !isWatch);
+  get lists(): RecordedRequest[] {
+    return this.requests.filter(({ method, isWatch }) => method === 'GET' && !isWatch);
   }
 
   /** Resets the connections of all open watches. */
@@ -107,13 +107,13 @@ export class FaultProxy {
     await closed;
   }
 
-  #answer(seen: SeenRequest, upstream: IncomingMessage, response: ServerResponse): void {
+  #forwardResponse(recorded: RecordedRequest, upstream: IncomingMessage, response: ServerResponse): void {
     response.writeHead(upstream.statusCode ?? 502, upstream.headers);
     response.flushHeaders();
     upstream.pipe(response);
     upstream.on('error', () => response.destroy());
     const watch = { response, upstream };
-    if (seen.isWatch) {
+    if (recorded.isWatch) {
       this.#watches.add(watch);
     }
     response.on('close', () => {
@@ -123,7 +123,7 @@ export class FaultProxy {
   }
 }
 
-function answerFault(fault: Fault, response: ServerResponse): void {
+function injectFault(fault: Fault, response: ServerResponse): void {
   switch (fault.kind) {
     case 'answer': {
       const { status, reason = 'Unknown', headers = {} } = fault;

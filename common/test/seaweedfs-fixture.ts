@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { S3 } from '@aws-sdk/client-s3';
 import { createS3Client } from '../src/formats/backup/s3-client.ts';
-import { createAuthority, issueCertificate } from '../src/formats/x509.ts';
+import { createCa, issueCertificate } from '../src/formats/x509.ts';
 import { freePort } from './programs/free-port.ts';
 import { until } from './programs/process.ts';
 
@@ -117,10 +117,10 @@ async function createBuckets(admin: S3): Promise<void> {
 
 async function certificates(): Promise<Pick<SeaweedFs, 'ca' | 'tls'>> {
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'storage', now, days: 1 });
+  const ca = await createCa({ commonName: 'storage', now, days: 1 });
   const names = { commonName: 'localhost', dnsNames: ['localhost', 'backups.s3.localhost'] };
-  const { certificatePem, keyPem } = await issueCertificate({ authority, now, days: 1, ...names, usages: ['server'] });
-  return { ca: authority.certificatePem, tls: { cert: certificatePem, key: keyPem } };
+  const { certificatePem, keyPem } = await issueCertificate({ ca, now, days: 1, ...names, usages: ['server'] });
+  return { ca: ca.certificatePem, tls: { cert: certificatePem, key: keyPem } };
 }
 
 /** Stands in for the OIDC issuer of a cluster: it publishes one key and signs with it. */

@@ -11,7 +11,7 @@ const list = (value: unknown): unknown[] => [value ?? []].flat();
 const added = (before: unknown, now: unknown): unknown[] => list(now).filter((one) => !list(before).includes(one));
 const INT_OR_STRING = 'x-kubernetes-int-or-string';
 /** Keywords that apply only to the integers of an int-or-string field. */
-const OF_INTEGERS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
+const INTEGER_KEYWORDS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
 
 /**
  * Accepted changes of defaults, by release. In 0.1.0 the images were empty, so a Development resource without an image
@@ -54,7 +54,7 @@ describe.each(RELEASES)('release $name', (release) => {
       if (now === undefined) return [`${path} is gone`];
       const widened = before.type === 'string' && now[INT_OR_STRING] === true;
       return Object.keys({ ...before, ...now })
-        .filter((keyword) => !(widened && OF_INTEGERS.includes(keyword)))
+        .filter((keyword) => !(widened && INTEGER_KEYWORDS.includes(keyword)))
         .filter((keyword) => !accepts(keyword, before[keyword], now[keyword]))
         .map((keyword) => `${path} ${keyword}: ${JSON.stringify(before[keyword])} -> ${JSON.stringify(now[keyword])}`);
     });

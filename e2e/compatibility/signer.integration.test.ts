@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
   makeIssuer,
   OPERATOR_URI,
@@ -44,7 +44,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
-  let gateway: RunningDoor;
+  let gateway: RunningGateway;
   let facts: Facts;
   let tokens: TokenFile;
   let address: string;
@@ -64,7 +64,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       // Filters and failure counts expire after an hour. Refresh them as if the upgrade happened immediately.
       await execute(`UPDATE filters SET polled_ms = ${Date.now()}; UPDATE credential_failures SET last_at = now()`);
     }
-    gateway = await startGateway('alpha-member', '.');
+    gateway = await startOnReleasedData('alpha-member', '.');
     user = { token: await issuer.token(facts.user, 'rpc://eth_* rpc://personal_sign') };
     operator = { client: await pki.issue(pki.operator, OPERATOR_URI) };
   });
@@ -76,7 +76,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   });
 
   /** @param folder contains token.json and token.tar.gz */
-  function startGateway(name: string, folder: string): Promise<RunningDoor> {
+  function startOnReleasedData(name: string, folder: string): Promise<RunningGateway> {
     const { keys, service, replacement, ...accountToken } = json<TokenFile>(`${folder}/token.json`);
     const hsm = ({ label, serial }: Omit<TokenRecord, 'keys'>) => ({
       modulePath: SOFTHSM_MODULE,
@@ -95,7 +95,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     };
     const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws'), metrics: chain.url };
     const config = testConfig(pki, { issuers: issuer.config, upstream, signer });
-    return startDoor({ ...config, node: { ...config.node, name } }, log, { preStopMs: 0 });
+    return startGateway({ ...config, node: { ...config.node, name } }, log, { preStopMs: 0 });
   }
 
   async function execute<Row>(sql: string, database = postgres.config.database): Promise<Row[]> {
@@ -108,7 +108,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     cli('audit', 'verify', path(file), '--public-key', tokens.service.keys[0]!.publicKey);
 
   /** Sends a request, and retries while the gateway's database or HSM is starting. */
-  async function ask(body: object, send: Send, { ports } = gateway): Promise<Reply> {
+  async function requestWithRetry(body: object, send: Send, { ports } = gateway): Promise<Reply> {
     let reply: Reply;
     const isRetryable = async (): Promise<boolean> => {
       reply = await post(ports.door, pki, body, { ...user, ...send });
@@ -119,7 +119,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   }
 
   const call = (method: string, params: unknown[], session = facts.session, at = gateway): Promise<Reply> =>
-    ask(rpc(method, params), { headers: { 'quorum-session': session } }, at);
+    requestWithRetry(rpc(method, params), { headers: { 'quorum-session': session } }, at);
 
   test('the migrations keep every released row and value', async () => {
     const rowsOf = async (tables: string[]) => {
@@ -153,14 +153,14 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   });
 
   test('the released password opens a session that signs with the same address', async () => {
-    const opened = await ask({ password: facts.password }, { path: '/v1/sessions' });
+    const opened = await requestWithRetry({ password: facts.password }, { path: '/v1/sessions' });
     expect(opened.status, opened.text).toBe(201);
     const { body } = await call('personal_sign', [hexlify(toUtf8Bytes('upgraded')), address], opened.body.secret);
     expect(verifyMessage('upgraded', body.result).toLowerCase()).toBe(address);
   });
 
   test("the user's released transactions are listed with their receipts", async () => {
-    const { body } = await ask({}, { method: 'GET', path: '/v1/transactions' });
+    const { body } = await requestWithRetry({}, { method: 'GET', path: '/v1/transactions' });
     const mined = facts.transactions.map((hash, nonce) => ({ hash, nonce, receipt: { status: 'success' } }));
     expect(body.transactions.reverse().slice(0, mined.length)).toMatchObject(mined);
   });
@@ -173,12 +173,12 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     writeFileSync(path('tls.crt'), certificatePem);
     writeFileSync(path('tls.key'), keyPem);
     const { name, publicKey } = json<{ name: string; publicKey: string }>('sealed-tessera-key.json');
-    const doors = [`https://127.0.0.1:${gateway.ports.ops}`];
+    const gateways = [`https://127.0.0.1:${gateway.ports.ops}`];
     const config = {
       node: { name: 'alpha-tessera', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
       tls: { certFile: path('tls.crt'), keyFile: path('tls.key'), organizationCaFile: pki.tls.organizationCaFile },
       directory: path('keys'),
-      keys: [{ name, publicKey, source: 'hsmSealed', sealedFile: path('sealed-tessera-key.json'), doors }],
+      keys: [{ name, publicKey, source: 'hsmSealed', sealedFile: path('sealed-tessera-key.json'), doors: gateways }],
       patienceSeconds: 60,
     };
     writeFileSync(path('keys.json'), JSON.stringify(config));
@@ -191,7 +191,10 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     const later = () => facts as LaterFacts;
 
     test('the released private transaction is listed as reverted', async () => {
-      const { body } = await ask({}, { method: 'GET', path: `/v1/transactions/${later().privateTransaction}` });
+      const { body } = await requestWithRetry(
+        {},
+        { method: 'GET', path: `/v1/transactions/${later().privateTransaction}` },
+      );
       expect(body).toMatchObject({ nonce: 3, state: 'mined', private: true, receipt: { status: 'reverted' } });
     });
 
@@ -199,7 +202,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       const { user: subject, password } = later().wrongPassword;
       const token = await issuer.token(subject, 'rpc://eth_*');
       const failuresAfter = async (attempt: string) => {
-        const { body } = await ask({ password: attempt }, { path: '/v1/sessions', token });
+        const { body } = await requestWithRetry({ password: attempt }, { path: '/v1/sessions', token });
         expect(body.reason).toBe('wrong_password');
         return execute(`SELECT failures FROM credential_failures WHERE key LIKE '%"${subject}"%'`);
       };
@@ -208,7 +211,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     });
 
     test('the released session signs on the replacement token without verifying the token again', async () => {
-      const replaced = await startGateway('alpha-private', 'replacement');
+      const replaced = await startOnReleasedData('alpha-private', 'replacement');
       onTestFinished(() => replaced.stop());
       const message = hexlify(toUtf8Bytes('replaced'));
       const { body } = await call('personal_sign', [message, address], facts.session, replaced);
@@ -273,7 +276,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   });
 
   test.each(released(release, 'route'))('the released routes exist: %s', async (name, paths) => {
-    const [port, method] = name.split(' ') as [keyof RunningDoor['ports'], string];
+    const [port, method] = name.split(' ') as [keyof RunningGateway['ports'], string];
     const exists = async (route: string): Promise<boolean> => {
       if (port === 'probes') return (await fetch(`http://127.0.0.1:${gateway.ports.probes}${route}`)).status !== 404;
       const request = { ...(port === 'ops' ? operator : user), method, path: route.replace(/\{\w+\}/, 'x') };

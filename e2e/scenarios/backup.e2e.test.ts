@@ -2,7 +2,7 @@ import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { LOOK_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/backup-looks.ts';
+import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/backup-looks.ts';
 import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -10,13 +10,13 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { Bucket } from '../src/scenario/bucket.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { killPod } from '../src/scenario/kill-pod.ts';
 import { quorum as runQuorum } from '../src/scenario/kubectl-quorum.ts';
-import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
+import { type ExpectedRow, lateRows, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const NODE = 'alpha-member';
@@ -70,10 +70,10 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
    * Waits for the checklist to show these results, and checks that it showed them in time.
    * @param since Unix time of the change, in milliseconds
    */
-  const becomes = async (wanted: readonly Wanted[], since?: number) => {
-    const missing = async () => unmet(await liveReport(cluster, CONSORTIUM), wanted);
+  const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
+    const missing = async () => unmetRows(await liveReport(cluster, CONSORTIUM), wanted);
     await expect.poll(missing, { timeout: 90_000, interval: 1_000 }).toEqual([]);
-    if (since !== undefined) expect(late(await liveReport(cluster, CONSORTIUM), wanted, since)).toEqual([]);
+    if (since !== undefined) expect(lateRows(await liveReport(cluster, CONSORTIUM), wanted, since)).toEqual([]);
   };
   /**
    * Moves a backup and requests a check of the destination.
@@ -82,13 +82,13 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
   const move = async (from: string, to: string, name = NAME): Promise<number> => {
     await rename(from, to);
     const moved = Date.now();
-    const asked = `${LOOK_ANNOTATION}=${moved}`;
+    const asked = `${CHECK_DESTINATION_ANNOTATION}=${moved}`;
     await cluster.kubectl(['annotate', 'quorumbackup', name, '-n', NAMESPACE, '--overwrite', asked]);
     return moved;
   };
 
   beforeAll(async () => {
-    ({ cluster } = await openStage());
+    ({ cluster } = await openSharedCluster());
     await onlyExample(cluster);
     folder = await mkdtemp(join(tmpdir(), 'quorum-backup-'));
     identity = join(folder, 'identity.txt');
@@ -161,25 +161,25 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
   }, 400_000);
 
   test("user.key-backup and tessera.key-backup fail within a minute of a backup's removal, and recover on its return", async () => {
-    const gone: readonly Wanted[] = [
+    const gone: readonly ExpectedRow[] = [
       { id: 'user.key-backup', name: 'alpha', verdict: 'Fail', reason: / NodeKeys$/ },
       { id: 'tessera.key-backup', name: 'alpha-tessera', verdict: 'Fail', reason: / TesseraKeys$/ },
     ];
-    const good: readonly Wanted[] = [
+    const good: readonly ExpectedRow[] = [
       { id: 'user.key-backup', name: 'alpha', verdict: 'Pass' },
       { id: 'tessera.key-backup', name: 'alpha-tessera', verdict: 'Pass' },
     ];
-    await becomes(good);
+    await waitForChecklist(good);
     const [name] = await readdir(stored);
     const [place, away] = [join(stored, name!), join(dirname(stored), 'away')];
     const taken = await move(place, away);
     let returned: number;
     try {
-      await becomes(gone, taken);
+      await waitForChecklist(gone, taken);
     } finally {
       returned = await move(away, place);
     }
-    await becomes(good, returned);
+    await waitForChecklist(good, returned);
   }, 300_000);
 
   test("includes Tessera's embedded database under its original file name", async () => {
@@ -229,7 +229,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     await waitReady(cluster, consoleOutput(), 300);
     const after = (await get('quorumnode', NODE))!.status;
     expect([after.address, after.enode]).toEqual([before.address, before.enode]);
-    const head = async (pod: string) => Number(await askGeth<string>(cluster, NAMESPACE, pod, 'eth_blockNumber'));
+    const head = async (pod: string) => Number(await callGeth<string>(cluster, NAMESPACE, pod, 'eth_blockNumber'));
     const reached = await head('alpha-validator-0');
     await expect.poll(() => head(`${NODE}-0`), { timeout: 120_000, interval: 1_000 }).toBeGreaterThanOrEqual(reached);
   }, 700_000);
@@ -243,7 +243,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     expect((await condition('BackupsCurrent'))?.status).toBe('True');
   });
 
-  test.skipIf(!hasTime())(
+  test.skipIf(!runsSlowScenarios())(
     'discards a backup whose pod is killed, restarts the stopped node and succeeds on retry (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const name = 'killed';
@@ -297,7 +297,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     expect(read).toMatchObject({ code: 0, text: expect.stringContaining('intact') });
   }, 240_000);
 
-  test.skipIf(!hasTime())(
+  test.skipIf(!runsSlowScenarios())(
     'backs up to a bucket, detects a removed backup, applies retention and restores the keys (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const name = 'in-bucket';
@@ -320,7 +320,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       const away = join(bucket.folder, 'away');
       await move(join(place, before!), away, name);
       const keys = { id: 'user.key-backup', name: 'alpha' } as const;
-      await becomes([{ ...keys, verdict: 'Fail', reason: / NodeKeys$/ }]);
+      await waitForChecklist([{ ...keys, verdict: 'Fail', reason: / NodeKeys$/ }]);
       await expect
         .poll(async () => (await condition('BackupsCurrent', name))?.reason, { timeout: 30_000 })
         .toBe('BackupLost');
@@ -337,7 +337,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       const secret = `${NODE}-nodekey`;
       const { data } = JSON.parse(await readFile(join(restored, 'objects', `Secret-${secret}.json`), 'utf8')) as Live;
       expect(data).toEqual((await get('secret', secret))!.data);
-      await becomes([{ ...keys, verdict: 'Pass' }]);
+      await waitForChecklist([{ ...keys, verdict: 'Pass' }]);
     },
     700_000,
   );

@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { TRY_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/outsider.ts';
+import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/outsider.ts';
 import { applyManifests, type Images, imageOf, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -14,19 +14,19 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { relaxedInDevelopment } from '../src/checklist/development.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { quorum, quorumInside } from '../src/scenario/kubectl-quorum.ts';
+import { quorum, quorumInClusterNetwork } from '../src/scenario/kubectl-quorum.ts';
 import {
+  type ExpectedRow,
   type FailingRow,
   failingOf,
   failingRows,
-  late,
+  lateRows,
   liveReport,
-  unmet,
-  type Wanted,
+  unmetRows,
 } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { RULES_KIND } from '../src/scenario/rules-kind.ts';
-import { hasCluster, hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 import { stopEnforcingPolicies } from '../src/scenario/unenforced-policies.ts';
 
 const ALPHA = organizationNamespace('alpha');
@@ -55,7 +55,7 @@ const rules = (alerts: readonly string[]) => ({
 const ALERTS = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValidatorSetDiffers'];
 
 /** The operator cannot observe that Prometheus loads the rules, so the control needs an attestation. */
-const ALERTS_HEARD = {
+const ALERTS_ATTESTATION = {
   control: 'logs.alerts',
   url: 'https://documents.example/alerts',
   sha256: 'c'.repeat(64),
@@ -65,7 +65,7 @@ const ALERTS_HEARD = {
 };
 
 /** Expected results after the faults are injected. The test adds what the example lacks: delta's jurisdictions. */
-const BROKEN: readonly Wanted[] = [
+const BROKEN: readonly ExpectedRow[] = [
   { id: 'host.no-remote-management', verdict: 'Fail', reason: / exec, nodes\/proxy$/ },
   { id: 'tessera.no-root', name: 'bravo-tessera', verdict: 'Fail', reason: /\bexec\b/ },
   { id: 'host.rpc-firewall', name: 'alpha-member', verdict: 'Fail', reason: /port .*8443/ },
@@ -86,7 +86,7 @@ const BROKEN: readonly Wanted[] = [
   { id: 'tessera.segment', name: 'bravo-tessera', verdict: 'Pass' },
 ];
 
-const REPAIRED: readonly Wanted[] = [
+const REPAIRED: readonly ExpectedRow[] = [
   { id: 'host.no-remote-management', verdict: 'Pass' },
   { id: 'tessera.no-root', verdict: 'Pass' },
   { id: 'host.rpc-firewall', verdict: 'Pass' },
@@ -105,24 +105,30 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
-  let machine: string;
+  let kubeNode: string;
   let region: string;
   let directory: string;
   const repairs: (() => Promise<unknown>)[] = [];
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
-  const becomes = (wanted: readonly Wanted[]) =>
-    tryingAgain(() =>
-      expect.poll(async () => unmet(await report(), wanted), { timeout: 300_000, interval: 3_000 }).toEqual([]),
+  const becomes = (wanted: readonly ExpectedRow[]) =>
+    withRepeatedProbes(() =>
+      expect.poll(async () => unmetRows(await report(), wanted), { timeout: 300_000, interval: 3_000 }).toEqual([]),
     );
   /**
    * Waits while requesting a new probe every 90 s. The operator probes connections only after a change, so a probe that
    * timed out would not be repeated.
    */
-  const tryingAgain = async (wait: () => Promise<void>) => {
+  const withRepeatedProbes = async (wait: () => Promise<void>) => {
     const ask = () =>
-      cluster.kubectl(['annotate', 'consortium', CONSORTIUM, `${TRY_ANNOTATION}=${performance.now()}`, '--overwrite']);
+      cluster.kubectl([
+        'annotate',
+        'consortium',
+        CONSORTIUM,
+        `${PROBE_REQUEST_ANNOTATION}=${performance.now()}`,
+        '--overwrite',
+      ]);
     const asking = setInterval(() => void ask().catch(() => undefined), 90_000);
     await wait().finally(() => clearInterval(asking));
   };
@@ -130,17 +136,17 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     const patch = [{ op, path: `/spec/organizations/${DELTA}/jurisdictions`, value }];
     return kubectl('patch', 'consortium', CONSORTIUM, '--type=json', '-p', JSON.stringify(patch));
   };
-  const regionOf = (value: string) =>
-    kubectl('label', 'node', machine, `topology.kubernetes.io/region=${value}`, '--overwrite');
+  const setRegion = (value: string) =>
+    kubectl('label', 'node', kubeNode, `topology.kubernetes.io/region=${value}`, '--overwrite');
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     issuers = await onlyExample(cluster);
     directory = await mkdtemp(join(tmpdir(), 'checklist-'));
     const pod = ['get', 'pod', 'delta-validator-0', '-n', DELTA_NAMESPACE, '-o'];
-    machine = await kubectl(...pod, 'jsonpath={.spec.nodeName}');
+    kubeNode = await kubectl(...pod, 'jsonpath={.spec.nodeName}');
     const label = 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/region}';
-    region = await kubectl('get', 'node', machine, '-o', label);
+    region = await kubectl('get', 'node', kubeNode, '-o', label);
   }, 900_000);
 
   // Undo all faults so that they do not affect the next scenario.
@@ -162,7 +168,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
       const rows = (relaxed: boolean) => failingOf(found, { relaxed });
       return { relaxed: inOrder(rows(true)), faults: failingRows(rows(false)) };
     };
-    await tryingAgain(() =>
+    await withRepeatedProbes(() =>
       expect.poll(failing, { timeout: 420_000, interval: 3_000 }).toEqual({
         relaxed: inOrder(relaxedInDevelopment({ goQuorum: hasGoQuorum() })),
         faults: {},
@@ -175,7 +181,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     repairs.push(() => patchJurisdictions('remove'));
     const attest = (attestations: object[] | null) =>
       kubectl('patch', 'consortium', CONSORTIUM, '--type=merge', '-p', JSON.stringify({ spec: { attestations } }));
-    await attest([ALERTS_HEARD]);
+    await attest([ALERTS_ATTESTATION]);
     repairs.push(() => attest(null));
     await applyManifests(cluster, [RULES_KIND]);
     repairs.push(() => kubectl('delete', 'crd', RULES_KIND.metadata.name, '--ignore-not-found'));
@@ -191,38 +197,38 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     const bindings = await kubectl('get', ...BINDINGS, '-o', 'json');
     const restoreBindings = () =>
       cluster.kubectl(['apply', '--server-side', '--force-conflicts', '--field-manager=helm', '-f', '-'], {
-        input: withoutHistory(bindings),
+        input: withoutServerMetadata(bindings),
       });
     const emergency = await declareEmergency(cluster, 'faults are put in, to see that they are seen');
     repairs.push(() => endEmergency(cluster, emergency));
     /** Time of each fault, by control. */
     const since = new Map<string, number>();
-    const areBroken = (...controls: readonly string[]) => {
+    const recordFaultTime = (...controls: readonly string[]) => {
       for (const id of controls) since.set(id, Date.now());
     };
     await kubectl('delete', ...BINDINGS);
-    areBroken('host.no-remote-management', 'tessera.no-root');
+    recordFaultTime('host.no-remote-management', 'tessera.no-root');
     repairs.push(restoreBindings);
     await applyManifests(cluster, [OPEN_POLICY], BREAK_GLASS);
-    areBroken('host.rpc-firewall', 'tessera.segment', 'tessera.firewall');
+    recordFaultTime('host.rpc-firewall', 'tessera.segment', 'tessera.firewall');
     const closePolicy = () =>
       kubectl('delete', 'networkpolicy', 'e2e-everything', '-n', ALPHA, '--ignore-not-found', ...BREAK_GLASS);
     repairs.push(closePolicy);
     await addDebugContainer(cluster, imageOf(images, 'signer-sidecar'));
-    areBroken('host.hardened', 'tessera.immutable-upgrades');
+    recordFaultTime('host.hardened', 'tessera.immutable-upgrades');
     await applyManifests(cluster, [rules(ALERTS.slice(1))]);
-    areBroken('logs.alerts');
-    repairs.push(() => regionOf(region));
-    await regionOf('elsewhere');
-    areBroken('consortium.geography');
+    recordFaultTime('logs.alerts');
+    repairs.push(() => setRegion(region));
+    await setRegion('elsewhere');
+    recordFaultTime('consortium.geography');
     await becomes(BROKEN);
     const broken = await report();
-    expect(BROKEN.flatMap((wanted) => late(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
+    expect(BROKEN.flatMap((wanted) => lateRows(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
     const events = await kubectl('get', 'events', '-A', '--field-selector', 'reason=ControlFailed', '-o', 'json');
     // The operator merges more than ten failures in one reconcile into a single event.
     expect(events).toMatch(/host\.hardened(: [^"]*debug| .{0,10}Pass.{1,10}Fail)/);
 
-    await regionOf(region);
+    await setRegion(region);
     await applyManifests(cluster, [rules(ALERTS)]);
     await kubectl('delete', 'pod', 'bravo-member-0', '-n', BRAVO, '--wait=false', ...BREAK_GLASS);
     await closePolicy();
@@ -231,24 +237,24 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     await becomes(REPAIRED);
   }, 900_000);
 
-  test.skipIf(!isLocal() || !hasTime())(
+  test.skipIf(!isLocal() || !runsSlowScenarios())(
     'fails all dependent controls promptly once one finds NetworkPolicies unenforced (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
-      const rows = (verdict: 'Pass' | 'Fail'): Wanted[] => [
+      const rows = (verdict: 'Pass' | 'Fail'): ExpectedRow[] => [
         { id: 'tessera.firewall', name: 'alpha-tessera', verdict },
         { id: 'host.rpc-firewall', name: 'alpha-member', verdict },
         { id: 'host.rpc-firewall', name: 'delta-validator', verdict },
       ];
       // Unlike `becomes`, this does not request probes.
-      const shows = (wanted: Wanted[]) =>
-        expect.poll(async () => unmet(await report(), wanted), { timeout: 180_000, interval: 1_000 }).toEqual([]);
+      const shows = (wanted: ExpectedRow[]) =>
+        expect.poll(async () => unmetRows(await report(), wanted), { timeout: 180_000, interval: 1_000 }).toEqual([]);
       await becomes(rows('Pass'));
       const enforce = await stopEnforcingPolicies(cluster);
       try {
         await shows(rows('Fail').slice(0, 1));
         const noticed = Date.now();
         await shows(rows('Fail'));
-        expect(late(await report(), rows('Fail'), noticed)).toEqual([]);
+        expect(lateRows(await report(), rows('Fail'), noticed)).toEqual([]);
       } finally {
         enforce();
       }
@@ -280,15 +286,23 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     async () => {
       const file = (name: string) => join(directory, name);
       const address = await kubectl('get', 'pod', 'alpha-validator-0', '-n', ALPHA, '-o', 'jsonpath={.status.podIP}');
-      const authority = await kubectl('get', 'cm', 'organization-ca', '-n', ALPHA, '-o', 'jsonpath={.data.ca\\.crt}');
+      const ca = await kubectl('get', 'cm', 'organization-ca', '-n', ALPHA, '-o', 'jsonpath={.data.ca\\.crt}');
       const token = await issuers.get('alpha')!.token('auditor', 'reports:sign');
-      await writeFile(file('ca.crt'), authority);
+      await writeFile(file('ca.crt'), ca);
       await writeFile(file('token'), token, { mode: 0o600 });
       const page = file('page.html');
-      const door = ['--url', `https://${address}:8443`, '--tls-server-name', `alpha-validator.${ALPHA}.svc`];
-      const who = ['--ca-file', file('ca.crt'), '--token-file', file('token')];
+      const gateway = ['--url', `https://${address}:8443`, '--tls-server-name', `alpha-validator.${ALPHA}.svc`];
+      const credentials = ['--ca-file', file('ca.crt'), '--token-file', file('token')];
       const signed = ['-o', 'html', '--to', page, '--sign'];
-      const made = await quorumInside(cluster, directory, 'checklist', CONSORTIUM, ...signed, ...door, ...who);
+      const made = await quorumInClusterNetwork(
+        cluster,
+        directory,
+        'checklist',
+        CONSORTIUM,
+        ...signed,
+        ...gateway,
+        ...credentials,
+      );
       expect(made.code, made.stderr).toBe(0);
 
       const key = await kubectl(
@@ -308,7 +322,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
 });
 
 /** Strips server-managed metadata so that the objects can be applied again. */
-function withoutHistory(list: string): string {
+function withoutServerMetadata(list: string): string {
   const { items } = JSON.parse(list) as { items: { metadata: object }[] };
   const cleaned = items.map((item) => {
     const { name, labels, annotations } = item.metadata as Record<string, unknown>;

@@ -7,25 +7,25 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { backdateSecret } from '../src/scenario/backdate.ts';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
 import {
   applyDatabaseExample,
   hasCloudNativePg,
   installCloudNativePg,
   removeCloudNativePg,
 } from '../src/scenario/cloudnativepg.ts';
-import { liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
+import { type ExpectedRow, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import { secretTexts } from '../src/scenario/manager-calls.ts';
 import { ALPHA, ALPHA_NAME, conditionOf, statusOf } from '../src/scenario/managers.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { readPayloads, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const RUN = randomBytes(4).toString('hex');
-const manager = { name: ALPHA_NAME, namespace: ALPHA };
-const PATIENCE = { timeout: 150_000, interval: 1_000 };
+const alphaTessera = { name: ALPHA_NAME, namespace: ALPHA };
+const POLL_OPTIONS = { timeout: 150_000, interval: 1_000 };
 
-describe.skipIf(!hasTime() || !hasCloudNativePg())(
+describe.skipIf(!runsSlowScenarios() || !hasCloudNativePg())(
   'payloads in a CloudNativePG Cluster (QUORUM_NIGHTLY=1 builds it)',
   () => {
     let cluster: Cluster;
@@ -42,21 +42,21 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       for (const what of [`tesseranode/${ALPHA_NAME}`, 'quorumnode/alpha-member'])
         await kubectl('wait', what, '-n', ALPHA, '--for=condition=Ready', '--timeout=300s');
     };
-    const who = (organization: string, user: string) => {
+    const clientFor = (organization: string, user: string) => {
       const issuer = issuers.get(organization) as Issuer;
       return { cluster, images, issuer, user, node: `${organization}-member` };
     };
     const send = async (text: string) => {
       const { publicKeys } = await statusOf(cluster, { name: 'bravo-tessera', namespace: 'demo-bravo' });
-      sent.push(...(await sendPayloads(who('alpha', 'alice'), [`${RUN} ${text}`], publicKeys!)));
+      sent.push(...(await sendPayloads(clientFor('alpha', 'alice'), [`${RUN} ${text}`], publicKeys!)));
     };
-    const nothingIsLost = async () => {
+    const expectAllPayloads = async () => {
       const digests = sent.map(({ digest }) => digest);
-      expect(await readPayloads(who('alpha', 'alice'), digests)).toEqual(sent.map((payload) => payload.sent));
+      expect(await readPayloads(clientFor('alpha', 'alice'), digests)).toEqual(sent.map((payload) => payload.sent));
     };
 
     beforeAll(async () => {
-      ({ cluster, images } = await openStage());
+      ({ cluster, images } = await openSharedCluster());
       const { line } = consoleOutput();
       const [driver] = await buildImages({ targets: ['fixture-jdbc-driver'], log: line });
       await cluster.loadImages([{ name: driver!.image, file: driver!.file }]);
@@ -77,11 +77,13 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
     }, 600_000);
 
     test("the unmodified example connects to the Cluster's Service with verify-full and a client certificate", async () => {
-      await expect.poll(async () => (await statusOf(cluster, manager)).database?.reachable, PATIENCE).toBe(true);
-      const { database } = await statusOf(cluster, manager);
+      await expect
+        .poll(async () => (await statusOf(cluster, alphaTessera)).database?.reachable, POLL_OPTIONS)
+        .toBe(true);
+      const { database } = await statusOf(cluster, alphaTessera);
       expect(database).toMatchObject({ kind: 'CloudNativePG', authentication: 'Certificate' });
       await send('into the cluster');
-      await nothingIsLost();
+      await expectAllPayloads();
     });
 
     test('Tessera has no database password, and control tessera.mtls passes', async () => {
@@ -95,17 +97,17 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       expect(JSON.parse(textOf('config.json')).jdbc).toMatchObject({ username: 'app', password: '', url });
       expect(JSON.parse(textOf('keys.json'))).not.toHaveProperty('credentials');
       const wanted = ['tessera.mtls', 'tessera.no-plaintext-connection'].map(
-        (id): Wanted => ({ id, name: ALPHA_NAME, verdict: 'Pass' }),
+        (id): ExpectedRow => ({ id, name: ALPHA_NAME, verdict: 'Pass' }),
       );
-      await expect.poll(async () => unmet(await liveReport(cluster, CONSORTIUM), wanted), PATIENCE).toEqual([]);
+      await expect.poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), wanted), POLL_OPTIONS).toEqual([]);
     });
 
     test.skipIf(!isLocal())(
       "the organization's backup includes the database dump and passes its restore test",
       async () => {
-        const place = await BackupPlace.open(cluster, 'alpha');
+        const place = await BackupVolume.open(cluster, 'alpha');
         try {
-          expect((await place.make('with-payloads', 240)).contents).toContain('TesseraDatabase');
+          expect((await place.create('with-payloads', 240)).contents).toContain('TesseraDatabase');
         } finally {
           await kubectl('delete', 'quorumbackup', 'with-payloads', '-n', ALPHA);
           await kubectl('delete', 'pvc', 'backups', '-n', ALPHA, '--wait=false');
@@ -135,30 +137,30 @@ describe.skipIf(!hasTime() || !hasCloudNativePg())(
       );
       const before = await leader();
       await kubectl('delete', 'pod', before, '-n', ALPHA, '--grace-period=0', '--force');
-      await expect.poll(leader, PATIENCE).not.toBe(before);
-      await expect.poll(() => conditionOf(cluster, manager, 'DatabaseReachable'), PATIENCE).toMatch(/^True /);
+      await expect.poll(leader, POLL_OPTIONS).not.toBe(before);
+      await expect.poll(() => conditionOf(cluster, alphaTessera, 'DatabaseReachable'), POLL_OPTIONS).toMatch(/^True /);
       await ready();
-      await nothingIsLost();
+      await expectAllPayloads();
       await send('to the next leader');
-      await nothingIsLost();
+      await expectAllPayloads();
     });
 
     test.skipIf(!isLocal())(
       'rotates a key that is past its schedule, and the old key still decrypts its payloads',
       async () => {
-        const [key] = (await statusOf(cluster, manager)).keys!;
+        const [key] = (await statusOf(cluster, alphaTessera)).keys!;
         await backdateSecret(cluster, ALPHA, key!.secretName!, 366);
         await expect
           .poll(
-            async () => (await statusOf(cluster, manager)).keys?.map(({ name, current }) => `${name} ${current}`),
-            PATIENCE,
+            async () => (await statusOf(cluster, alphaTessera)).keys?.map(({ name, current }) => `${name} ${current}`),
+            POLL_OPTIONS,
           )
           .toEqual(expect.arrayContaining(['payloads false', 'payloads-g2 true']));
         await ready();
-        await nothingIsLost();
+        await expectAllPayloads();
         await send('with a new key');
-        await nothingIsLost();
-        expect((await statusOf(cluster, manager)).keys).toHaveLength(2);
+        await expectAllPayloads();
+        expect((await statusOf(cluster, alphaTessera)).keys).toHaveLength(2);
       },
     );
   },

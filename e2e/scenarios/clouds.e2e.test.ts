@@ -4,17 +4,17 @@ import { CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Clouds, removeClouds, startClouds } from '../src/scenario/clouds.ts';
-import { conditionOf, type Manager, statusOf } from '../src/scenario/managers.ts';
+import { conditionOf, statusOf, type TesseraRef } from '../src/scenario/managers.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { consortium, makeNamespace, namespaceOf, type SmallNetwork } from '../src/scenario/small-network.ts';
-import { hasTime, openStage } from '../src/scenario/stage.ts';
+import { consortium, createNamespace, namespaceOf, type SmallNetwork } from '../src/scenario/small-network.ts';
+import { openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 /** The validator is only declared. Tessera does not need a running one. */
 const NETWORK: SmallNetwork = { name: 'clouded', organization: 'bravo' };
-const manager: Manager = { name: 'payloads', namespace: namespaceOf(NETWORK) };
-const PATIENCE = { timeout: 150_000, interval: 1_000 };
+const tessera: TesseraRef = { name: 'payloads', namespace: namespaceOf(NETWORK) };
+const POLL_OPTIONS = { timeout: 150_000, interval: 1_000 };
 
-describe.skipIf(!hasTime())(
+describe.skipIf(!runsSlowScenarios())(
   'Tessera keys in stand-ins for AWS and Azure vaults (QUORUM_NIGHTLY=1, or its file is named)',
   () => {
     let cluster: Cluster;
@@ -22,23 +22,23 @@ describe.skipIf(!hasTime())(
 
     /** Writes the Secret with the credentials for a cloud. */
     const login = (cloud: keyof Clouds['logins'], change: object = {}) => {
-      const metadata = { name: `${cloud}-login`, namespace: manager.namespace };
+      const metadata = { name: `${cloud}-login`, namespace: tessera.namespace };
       const stringData = { ...clouds.logins[cloud], ...change };
       return applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }]);
     };
     /** Tessera reads its credentials only at startup. */
     const restart = () =>
-      cluster.kubectl(['delete', 'pod', `${manager.name}-0`, '-n', manager.namespace, '--timeout=120s'], {
+      cluster.kubectl(['delete', 'pod', `${tessera.name}-0`, '-n', tessera.namespace, '--timeout=120s'], {
         timeoutMs: 150_000,
       });
-    const told = (words: RegExp) =>
-      expect.poll(() => conditionOf(cluster, manager, 'KeysAvailable'), PATIENCE).toMatch(words);
+    const waitForKeysCondition = (message: RegExp) =>
+      expect.poll(() => conditionOf(cluster, tessera, 'KeysAvailable'), POLL_OPTIONS).toMatch(message);
 
     beforeAll(async () => {
       let images: Images;
-      ({ cluster, images } = await openStage());
+      ({ cluster, images } = await openSharedCluster());
       clouds = await startClouds(cluster, imageOf(images, 'signer-sidecar'), consoleOutput().line);
-      await makeNamespace(cluster, NETWORK);
+      await createNamespace(cluster, NETWORK);
       await login('aws', { secretAccessKey: 'of nobody' });
       await login('azure', { clientSecret: 'of nobody' });
       const { organization } = NETWORK;
@@ -60,7 +60,7 @@ describe.skipIf(!hasTime())(
           validators,
           organizations: [{ name: organization }],
         }),
-        { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: manager, spec },
+        { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: tessera, spec },
       ]);
     });
 
@@ -71,25 +71,25 @@ describe.skipIf(!hasTime())(
     });
 
     test("reports the AWS error for a wrong secret key, with the key's location and the credentials Secret", async () => {
-      await told(/^False KeysNotLoaded: .*The request signature we calculated does not match/);
-      const words = await conditionOf(cluster, manager, 'KeysAvailable');
+      await waitForKeysCondition(/^False KeysNotLoaded: .*The request signature we calculated does not match/);
+      const message = await conditionOf(cluster, tessera, 'KeysAvailable');
       for (const word of ['in-aws', 'bravo/payloads.key at https://clouds.', 'Secret aws-login'])
-        expect(words).toContain(word);
+        expect(message).toContain(word);
     });
 
     test('reports the Azure login error for a wrong client secret', async () => {
       await login('aws');
       await restart();
-      await told(/^False KeysNotLoaded: .*Secret azure-login\): AADSTS7000215/);
+      await waitForKeysCondition(/^False KeysNotLoaded: .*Secret azure-login\): AADSTS7000215/);
     });
 
     test('Tessera becomes Ready with one key from each vault, selected by name and version', async () => {
       await login('azure');
       await restart();
-      const ready = ['wait', `tesseranode/${manager.name}`, '-n', manager.namespace, '--for=condition=Ready'];
+      const ready = ['wait', `tesseranode/${tessera.name}`, '-n', tessera.namespace, '--for=condition=Ready'];
       await cluster.kubectl([...ready, '--timeout=150s'], { timeoutMs: 180_000 });
-      await told(/^True /);
-      const { keys, publicKeys } = await statusOf(cluster, manager);
+      await waitForKeysCondition(/^True /);
+      const { keys, publicKeys } = await statusOf(cluster, tessera);
       expect(publicKeys).toEqual(clouds.keys.map(({ vault }) => vault.publicKey));
       expect(keys).toMatchObject(clouds.keys.map(({ name }) => ({ name, source: 'vault' })));
     });

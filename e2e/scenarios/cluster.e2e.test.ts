@@ -52,7 +52,7 @@ const RESTRICTED = {
 /**
  * Kubernetes' defaults (a 1 s timeout, 3 failures of the startup probe) are too tight while other tests use the CPU.
  */
-const PATIENT = { timeoutSeconds: 10, failureThreshold: 60 };
+const LENIENT_PROBE = { timeoutSeconds: 10, failureThreshold: 60 };
 
 function container(name: string, command: string[], more: object = {}): object {
   return { name, image: IMAGE, command, securityContext: RESTRICTED, ...more };
@@ -133,7 +133,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
         initContainers: [
           container('sidecar', ['sleep', '3600'], {
             restartPolicy: 'Always',
-            startupProbe: { exec: { command: ['/bin/echo'] }, periodSeconds: 1, ...PATIENT },
+            startupProbe: { exec: { command: ['/bin/echo'] }, periodSeconds: 1, ...LENIENT_PROBE },
           }),
         ],
         containers: [
@@ -192,7 +192,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     const serve = ['sh', '-c', 'echo hello > /tmp/index.html; exec httpd -f -p 8080 -h /tmp'];
     const server = container('main', serve, {
       volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }],
-      readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, ...PATIENT },
+      readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, ...LENIENT_PROBE },
     });
     await apply(
       pod('server', { containers: [server], volumes: [{ name: 'tmp', emptyDir: {} }] }),

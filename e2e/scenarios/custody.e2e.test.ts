@@ -11,12 +11,12 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { head, quorumNodes, validatorPods, watchReplacement } from '../src/scenario/roll-out.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const MEMBER = 'alpha-member';
@@ -32,14 +32,14 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let cluster: Cluster;
     let images: Images;
     let issuer: Issuer;
-    let place: BackupPlace;
+    let place: BackupVolume;
 
     const consortium = async (): Promise<Live> =>
       JSON.parse((await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', 'json'])).stdout);
     const transitionReady = async () =>
       (await consortium()).status.conditions.find(({ type }: Live) => type === 'TransitionReady');
     const block = (number: number | string, organization = 'alpha') =>
-      askGeth<{ hash: string; timestamp: string }>(
+      callGeth<{ hash: string; timestamp: string }>(
         cluster,
         organizationNamespace(organization),
         `${organization}-validator-0`,
@@ -48,9 +48,9 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       );
 
     beforeAll(async () => {
-      ({ cluster, images } = await openStage());
+      ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
-      place = await BackupPlace.open(cluster, 'alpha');
+      place = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
       await place?.close();
@@ -78,7 +78,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(nodes).toHaveLength(5);
       for (const { metadata } of nodes) {
         const pod = `${metadata.name}-0`;
-        const info = await askGeth<Live>(cluster, metadata.namespace, pod, 'admin_nodeInfo');
+        const info = await callGeth<Live>(cluster, metadata.namespace, pod, 'admin_nodeInfo');
         expect(info.protocols.eth.config.transitions, pod).toMatchObject([{ block: at, blockperiodseconds: PERIOD }]);
       }
       const reached = await head(cluster, 'alpha');
@@ -103,7 +103,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     test('a cold copy stops only the member, holds the rollout lock and can be opened by geth', async () => {
       const before = await podOf(MEMBER);
       const reached = await head(cluster, 'alpha');
-      const made = place.make('alpha-cold', 500, { chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' } });
+      const made = place.create('alpha-cold', 500, { chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' } });
       const stopped = until(async () => (await podOf(MEMBER)) === undefined, {
         timeoutMs: 240_000,
         what: `pod ${MEMBER}-0 to be stopped`,
@@ -115,7 +115,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(await podOf(MEMBER)).not.toBe(before);
 
       const restored = join(place.folder, 'restored');
-      const text = await place.restore(await place.bringOut('alpha-cold'), '--to', restored);
+      const text = await place.restore(await place.copyOut('alpha-cold'), '--to', restored);
       expect(text).toMatch(new RegExp(`${MEMBER} .*block \\d+`));
       expect(await hashInData(join(restored, 'chain'), reached)).toBe((await block(reached)).hash);
     }, 700_000);

@@ -5,20 +5,20 @@ import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { bringData } from '../src/scenario/old-node.ts';
+import { importNodeData } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import {
-  ask,
-  becomeReady,
   blockNumber,
-  bringKey,
+  callNode,
   consortium,
-  makeNamespace,
+  createNamespace,
+  importNodeKey,
   namespaceOf,
   type SmallNetwork,
   validator,
+  waitForNodesReady,
 } from '../src/scenario/small-network.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const idOf = (enode: string) => /^enode:\/\/([0-9a-f]{128})@/.exec(enode)?.[1];
 
@@ -28,7 +28,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let cluster: Cluster;
 
     beforeAll(async () => {
-      ({ cluster } = await openStage());
+      ({ cluster } = await openSharedCluster());
       await removeNetworks(cluster);
     });
     afterAll(async () => {
@@ -50,8 +50,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         const last = await old.blockNumber(old.nodes[3]!);
         const { hash } = await old.call<{ hash: string }>(old.nodes[3]!, 'eth_getBlockByNumber', [hex(last), false]);
 
-        await makeNamespace(cluster, moved);
-        for (const [name, node] of nodeOf) await bringData(cluster, moved, name, node);
+        await createNamespace(cluster, moved);
+        for (const [name, node] of nodeOf) await importNodeData(cluster, moved, name, node);
         await applyManifests(cluster, [
           {
             apiVersion: 'v1',
@@ -71,20 +71,23 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
           }),
         ]);
 
-        await becomeReady(cluster, moved, names.slice(0, 3));
+        await waitForNodesReady(cluster, moved, names.slice(0, 3));
         await expect
           .poll(() => adopted(cluster, moved, 'fourth'), { timeout: 60_000, interval: 1_000 })
           .toMatchObject({ status: 'False', reason: 'DataInUse' });
         expect(await old.stop(old.nodes[3]!, 'SIGTERM')).toBe(0);
-        await becomeReady(cluster, moved, ['fourth']);
+        await waitForNodesReady(cluster, moved, ['fourth']);
 
         await expect
           .poll(() => blockNumber(cluster, moved, 'fourth'), { timeout: 120_000, interval: 1_000 })
           .toBeGreaterThan(last + 3);
         for (const [name, node] of nodeOf) {
-          const block = await ask<{ hash: string }>(cluster, moved, name, 'eth_getBlockByNumber', [hex(last), false]);
+          const block = await callNode<{ hash: string }>(cluster, moved, name, 'eth_getBlockByNumber', [
+            hex(last),
+            false,
+          ]);
           expect(block.hash, name).toBe(hash);
-          const { enode } = await ask<{ enode: string }>(cluster, moved, name, 'admin_nodeInfo');
+          const { enode } = await callNode<{ enode: string }>(cluster, moved, name, 'admin_nodeInfo');
           expect(idOf(enode), name).toBe(node.key.publicKey);
         }
       } finally {
@@ -98,19 +101,24 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const west: SmallNetwork = { name: 'west', organization: 'alpha' };
       const east: SmallNetwork = { name: 'east', organization: 'bravo' };
       const nodes = ['one', 'two'];
-      const here = ({ organization }: SmallNetwork) => nodes.map((node) => ({ organization, node }));
+      const hostedValidators = ({ organization }: SmallNetwork) => nodes.map((node) => ({ organization, node }));
       // Each half declares the other's validators, enodes and source addresses (here the pod CIDR).
-      const half = (of: SmallNetwork, other: SmallNetwork, genesis: object, seats: { enode: string }[]) =>
-        consortium(of, {
+      const half = (
+        network: SmallNetwork,
+        other: SmallNetwork,
+        genesis: object,
+        remoteValidators: { enode: string }[],
+      ) =>
+        consortium(network, {
           chainId: CHAIN_ID,
           genesis,
-          validators: [...here(of), ...seats],
+          validators: [...hostedValidators(network), ...remoteValidators],
           organizations: [
-            { name: of.organization },
+            { name: network.organization },
             {
               name: other.organization,
               hosted: false,
-              remote: { enodes: seats.map(({ enode }) => enode), cidrs: ['10.244.0.0/16'] },
+              remote: { enodes: remoteValidators.map(({ enode }) => enode), cidrs: ['10.244.0.0/16'] },
             },
           ],
         });
@@ -125,58 +133,61 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       await applyManifests(cluster, [half(west, east, { create: {} }, eastern)]);
       const western = [];
       for (const node of nodes) {
-        const host = await become(cluster, west, `service/${node}-p2p`, '{.spec.clusterIP}');
+        const host = await waitForField(cluster, west, `service/${node}-p2p`, '{.spec.clusterIP}');
         await applyManifests(cluster, [
           validator(west, node, { exposure: { type: 'Address', address: `${host}:30303` } }),
         ]);
-        const enode = await become(cluster, west, `quorumnode/${node}`, '{.status.externalEnode}');
-        const address = await become(cluster, west, `quorumnode/${node}`, '{.status.address}');
+        const enode = await waitForField(cluster, west, `quorumnode/${node}`, '{.status.externalEnode}');
+        const address = await waitForField(cluster, west, `quorumnode/${node}`, '{.status.address}');
         western.push({ organization: west.organization, address, enode });
       }
-      const genesis = await become(cluster, west, 'configmap/west-genesis', '{.data.genesis\\.json}');
+      const genesis = await waitForField(cluster, west, 'configmap/west-genesis', '{.data.genesis\\.json}');
 
-      await makeNamespace(cluster, east);
-      for (const [node, { nodekey }] of keys) await bringKey(cluster, east, node, nodekey);
+      await createNamespace(cluster, east);
+      for (const [node, { nodekey }] of keys) await importNodeKey(cluster, east, node, nodekey);
       await applyManifests(cluster, [
         half(east, west, { import: { genesis } }, western),
         ...nodes.map((node) => validator(east, node)),
       ]);
-      await becomeReady(cluster, west, nodes);
-      await becomeReady(cluster, east, nodes);
+      await waitForNodesReady(cluster, west, nodes);
+      await waitForNodesReady(cluster, east, nodes);
 
       // A block needs three of four validators, so both halves must take part.
       await expect
         .poll(() => blockNumber(cluster, east, 'two'), { timeout: 180_000, interval: 1_000 })
         .toBeGreaterThan(8);
       const blocks = [];
-      for (const [of, node] of [
+      for (const [network, node] of [
         [west, 'one'],
         [east, 'two'],
       ] as const) {
         const chain = [];
         for (let number = 1; number <= 8; number++) {
           chain.push(
-            await ask<{ hash: string; miner: string }>(cluster, of, node, 'eth_getBlockByNumber', [hex(number), false]),
+            await callNode<{ hash: string; miner: string }>(cluster, network, node, 'eth_getBlockByNumber', [
+              hex(number),
+              false,
+            ]),
           );
         }
         blocks.push(chain.map(({ hash, miner }) => ({ hash, miner })));
       }
       expect(blocks[0]).toEqual(blocks[1]);
       const miners = blocks[0]!.map(({ miner }) => miner);
-      for (const seats of [western, eastern]) {
-        expect(seats.some(({ address }) => miners.includes(address))).toBe(true);
+      for (const remoteValidators of [western, eastern]) {
+        expect(remoteValidators.some(({ address }) => miners.includes(address))).toBe(true);
       }
 
       // Each half has its own rollout lock. Trigger a validator restart in both at once.
-      const first = await Promise.all([west, east].map((of) => podOf(cluster, of, 'one')));
-      for (const of of [west, east]) {
+      const first = await Promise.all([west, east].map((network) => podOf(cluster, network, 'one')));
+      for (const network of [west, east]) {
         const patch = JSON.stringify({ spec: { logging: { verbosity: 2 } } });
-        await cluster.kubectl(['patch', 'quorumnode', 'one', '-n', namespaceOf(of), '--type=merge', '-p', patch]);
+        await cluster.kubectl(['patch', 'quorumnode', 'one', '-n', namespaceOf(network), '--type=merge', '-p', patch]);
       }
       let [mostDown, waited] = [0, false];
       await until(
         async () => {
-          const pods = await Promise.all([west, east].map((of) => podOf(cluster, of, 'one')));
+          const pods = await Promise.all([west, east].map((network) => podOf(cluster, network, 'one')));
           mostDown = Math.max(mostDown, pods.filter(({ ready }) => !ready).length);
           waited ||= pods.some(({ says }) => /turn.* UTC/.test(says));
           return pods.every(
@@ -192,20 +203,20 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
 
 const hex = (number: number) => `0x${number.toString(16)}`;
 
-async function adopted(cluster: Cluster, of: SmallNetwork, node: string): Promise<object | undefined> {
+async function adopted(cluster: Cluster, network: SmallNetwork, node: string): Promise<object | undefined> {
   const path = 'jsonpath={.status.conditions[?(@.type=="DataAdopted")]}';
-  const { stdout } = await cluster.kubectl(['get', 'quorumnode', node, '-n', namespaceOf(of), '-o', path]);
+  const { stdout } = await cluster.kubectl(['get', 'quorumnode', node, '-n', namespaceOf(network), '-o', path]);
   return stdout === '' ? undefined : (JSON.parse(stdout) as object);
 }
 
 /** State of a validator's pod and rollout. */
-async function podOf(cluster: Cluster, of: SmallNetwork, node: string) {
-  const look = (object: string, path: string) =>
-    cluster.kubectl(['get', object, '-n', namespaceOf(of), '--ignore-not-found', '-o', `jsonpath=${path}`]);
+async function podOf(cluster: Cluster, network: SmallNetwork, node: string) {
+  const get = (object: string, path: string) =>
+    cluster.kubectl(['get', object, '-n', namespaceOf(network), '--ignore-not-found', '-o', `jsonpath=${path}`]);
   const conditions = '{.status.conditions[?(@.type=="Ready")].status}';
   const [pod, rollout] = await Promise.all([
-    look(`pod/${node}-0`, `{.metadata.uid} ${conditions}`),
-    look(`quorumnode/${node}`, '{.status.rollout.phase} {.status.conditions[*].message}'),
+    get(`pod/${node}-0`, `{.metadata.uid} ${conditions}`),
+    get(`quorumnode/${node}`, '{.status.rollout.phase} {.status.conditions[*].message}'),
   ]);
   const [uid, ready] = pod.stdout.split(' ');
   const [phase, ...says] = rollout.stdout.split(' ');
@@ -213,11 +224,11 @@ async function podOf(cluster: Cluster, of: SmallNetwork, node: string) {
 }
 
 /** Waits until the object has a value at the JSONPath, and returns it. */
-async function become(cluster: Cluster, of: SmallNetwork, object: string, path: string): Promise<string> {
+async function waitForField(cluster: Cluster, network: SmallNetwork, object: string, path: string): Promise<string> {
   let text = '';
   const arrived = async () => {
-    const look = ['get', object, '-n', namespaceOf(of), '-o', `jsonpath=${path}`];
-    text = (await cluster.kubectl(look)).stdout;
+    const get = ['get', object, '-n', namespaceOf(network), '-o', `jsonpath=${path}`];
+    text = (await cluster.kubectl(get)).stdout;
     return text !== '';
   };
   await until(arrived, { timeoutMs: 120_000, everyMs: 1_000, what: `${object} to have ${path}` });

@@ -17,10 +17,10 @@ import { networkManifests } from '../src/gitops/network.ts';
 import { getJson, type Pipeline, type Report, type Unit } from '../src/gitops/pipeline.ts';
 import { Processes } from '../src/gitops/processes.ts';
 import { Repository } from '../src/gitops/repository.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { survivors } from '../src/scenario/lifecycle.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const NETWORK = 'networks/demo/network.yaml';
 const SOON = { timeout: 180_000, interval: 1_000 };
@@ -46,191 +46,195 @@ const TOOLS = [
   },
 ];
 
-describe.skipIf(!hasTime() || !isLocal()).each(TOOLS)('a network delivered by $name (QUORUM_NIGHTLY=1)', (tool) => {
-  let cluster: Cluster;
-  let processes: Processes;
-  let repository: Repository;
-  let pipeline: Pipeline;
-  /** Manifests in the NETWORK file. */
-  let network: Manifest[];
-  let revision: string;
+describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
+  'a network delivered by $name (QUORUM_NIGHTLY=1)',
+  (tool) => {
+    let cluster: Cluster;
+    let processes: Processes;
+    let repository: Repository;
+    let pipeline: Pipeline;
+    /** Manifests in the NETWORK file. */
+    let network: Manifest[];
+    let revision: string;
 
-  const named = (name: string): Manifest => network.find(({ metadata }) => metadata.name === name)!;
-  const list = async <T = KubeObject>(...args: string[]): Promise<T[]> =>
-    (await getJson<{ items: T[] }>(cluster, ...args, '--all-namespaces', '--show-managed-fields')).items;
-  const pods = (): Promise<Pod[]> => list('pods', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
-  const runningPods = async (): Promise<string[]> =>
-    (await pods())
-      .filter(({ metadata, status }) => !metadata.deletionTimestamp && status!.phase === 'Running')
-      .map(({ metadata }) => `${metadata.name} ${metadata.uid}`);
-  const readyOf = async (name: string) =>
-    (await list<QuorumNode>('quorumnodes'))
-      .find(({ metadata }) => metadata.name === name)
-      ?.status?.conditions?.find(({ type }) => type === 'Ready');
-  const ask = <T>(method: string, ...params: unknown[]): Promise<T> =>
-    askGeth<T>(cluster, 'demo-alpha', 'alpha-validator-0', method, params);
-  const validators = (): Promise<string[]> => ask('istanbul_getValidators', 'latest');
+    const named = (name: string): Manifest => network.find(({ metadata }) => metadata.name === name)!;
+    const list = async <T = KubeObject>(...args: string[]): Promise<T[]> =>
+      (await getJson<{ items: T[] }>(cluster, ...args, '--all-namespaces', '--show-managed-fields')).items;
+    const pods = (): Promise<Pod[]> => list('pods', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
+    const runningPods = async (): Promise<string[]> =>
+      (await pods())
+        .filter(({ metadata, status }) => !metadata.deletionTimestamp && status!.phase === 'Running')
+        .map(({ metadata }) => `${metadata.name} ${metadata.uid}`);
+    const readyOf = async (name: string) =>
+      (await list<QuorumNode>('quorumnodes'))
+        .find(({ metadata }) => metadata.name === name)
+        ?.status?.conditions?.find(({ type }) => type === 'Ready');
+    const ask = <T>(method: string, ...params: unknown[]): Promise<T> =>
+      callGeth<T>(cluster, 'demo-alpha', 'alpha-validator-0', method, params);
+    const validators = (): Promise<string[]> => ask('istanbul_getValidators', 'latest');
 
-  async function push(message: string): Promise<void> {
-    revision = await repository.commit(message);
-    await pipeline.notify();
-  }
+    async function push(message: string): Promise<void> {
+      revision = await repository.commit(message);
+      await pipeline.notify();
+    }
 
-  /** Waits until the tool's report on the last commit matches `expected`. */
-  function reported(unit: Unit, expected: Partial<Report>, patience = SOON): Promise<void> {
-    return vi.waitFor(async () => {
-      const report = await pipeline.report(unit);
-      expect(report, report.messages).toMatchObject({ revision, ...expected });
-    }, patience);
-  }
+    /** Waits until the tool's report on the last commit matches `expected`. */
+    function reported(unit: Unit, expected: Partial<Report>, pollOptions = SOON): Promise<void> {
+      return vi.waitFor(async () => {
+        const report = await pipeline.report(unit);
+        expect(report, report.messages).toMatchObject({ revision, ...expected });
+      }, pollOptions);
+    }
 
-  /** Checks that `remove` stops the network and deletes nothing that cannot be recreated. */
-  async function expectStoppedWithoutLoss(remove: () => Promise<void>): Promise<void> {
-    const before = await survivors(cluster);
-    expect(before.join('\n')).toMatch(/data-alpha-signer-postgres-0.*alpha-signer-token.*delta-validator-nodekey/s);
-    await remove();
-    await expect.poll(() => list(KINDS), SOON).toEqual([]);
-    await expect.poll(async () => (await pods()).map(({ metadata }) => metadata.name), SOON).toEqual([]);
-    expect(await survivors(cluster)).toEqual(before);
-    const kept = await list('namespaces,persistentvolumeclaims', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
-    expect(kept.filter(({ kind }) => kind === 'Namespace')).toHaveLength(4);
-    expect(kept.filter(({ metadata }) => metadata.deletionTimestamp)).toEqual([]);
-  }
+    /** Checks that `remove` stops the network and deletes nothing that cannot be recreated. */
+    async function expectStoppedWithoutLoss(remove: () => Promise<void>): Promise<void> {
+      const before = await survivors(cluster);
+      expect(before.join('\n')).toMatch(/data-alpha-signer-postgres-0.*alpha-signer-token.*delta-validator-nodekey/s);
+      await remove();
+      await expect.poll(() => list(KINDS), SOON).toEqual([]);
+      await expect.poll(async () => (await pods()).map(({ metadata }) => metadata.name), SOON).toEqual([]);
+      expect(await survivors(cluster)).toEqual(before);
+      const kept = await list('namespaces,persistentvolumeclaims', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
+      expect(kept.filter(({ kind }) => kind === 'Namespace')).toHaveLength(4);
+      expect(kept.filter(({ metadata }) => metadata.deletionTimestamp)).toEqual([]);
+    }
 
-  beforeAll(async () => {
-    const { line: log } = consoleOutput();
-    ({ cluster } = await openStage());
-    await ensureSystemPrograms(['git', 'setpriv'], log);
-    await removeNetworks(cluster);
-    processes = new Processes(await mkdtemp(join(tmpdir(), 'gitops-')));
-    repository = await Repository.create(join(processes.directory, 'repository'));
-    pipeline = await tool.start({ cluster, repository, processes, log });
-    network = await networkManifests();
-    await pipeline.writeOperator();
-    await repository.write(NETWORK, network);
-    // Argo CD does not prune an Application that would become empty.
-    const other = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other-network', namespace: 'default' } };
-    await repository.write('networks/other/network.yaml', [other]);
-    revision = await repository.commit('Add the operator and a network');
-    await pipeline.connect();
-  }, 3_600_000);
+    beforeAll(async () => {
+      const { line: log } = consoleOutput();
+      ({ cluster } = await openSharedCluster());
+      await ensureSystemPrograms(['git', 'setpriv'], log);
+      await removeNetworks(cluster);
+      processes = new Processes(await mkdtemp(join(tmpdir(), 'gitops-')));
+      repository = await Repository.create(join(processes.directory, 'repository'));
+      pipeline = await tool.start({ cluster, repository, processes, log });
+      network = await networkManifests();
+      await pipeline.writeOperator();
+      await repository.write(NETWORK, network);
+      // Argo CD does not prune an Application that would become empty.
+      const other = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other-network', namespace: 'default' } };
+      await repository.write('networks/other/network.yaml', [other]);
+      revision = await repository.commit('Add the operator and a network');
+      await pipeline.connect();
+    }, 3_600_000);
 
-  beforeEach(({ onTestFailed }) => onTestFailed(async () => console.error(await processes.logs())));
+    beforeEach(({ onTestFailed }) => onTestFailed(async () => console.error(await processes.logs())));
 
-  afterAll(async () => {
-    if (!processes) return;
-    await processes.stop();
-    await pipeline?.uninstall();
-    await rm(processes.directory, { recursive: true });
-    await installChart(cluster, ['--reuse-values']);
-    await cluster.kubectl(['delete', 'configmap', 'other-network', '-n', 'default', '--ignore-not-found']);
-    await removeNetworks(cluster);
-  });
-
-  test('the operator and the network sync, and are healthy only when every resource is Ready', async () => {
-    await reported('quorum-operator', { health: 'Healthy', outOfSync: [] });
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
-    const isReady = ({ status }: ResourceWithStatus) =>
-      status!.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True');
-    expect((await list<ResourceWithStatus>(KINDS)).map(isReady)).toEqual(Array(7).fill(true));
-    expect(await validators()).toHaveLength(4);
-  }, 700_000);
-
-  test('nothing drifts: the next sync finds no difference and changes no object', async () => {
-    const chart = 'deployments,services,networkpolicies,roles,clusterroles,crds,validatingadmissionpolicies';
-    const written = async (): Promise<string[]> =>
-      (await list(`${KINDS},namespaces,configmaps,${chart}`)).flatMap(
-        ({ kind, metadata }) =>
-          (metadata.managedFields as { manager: string; time: string }[] | undefined)
-            ?.filter(({ manager }) => manager === pipeline.fieldManager)
-            .map(({ time }) => `${kind}/${metadata.name} generation ${metadata.generation}, written at ${time}`) ?? [],
-      );
-    const before = await written();
-    expect(before.join('\n')).toMatch(/Consortium\/demo .*Deployment\/quorum-operator /s);
-    await push('Change nothing');
-    await reported('quorum-operator', { health: 'Healthy', outOfSync: [] });
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
-    expect(await written()).toEqual(before);
-  });
-
-  test('a bad change is reported as degraded, restarts nothing and is fixed by a revert', async () => {
-    const before = await runningPods();
-    const broken = structuredClone(network);
-    const node = broken.find(({ metadata }) => metadata.name === 'charlie-validator')!;
-    node.spec.rpc.issuers[0].jwksConfigMapRef.name = 'new-jwks';
-    const metadata = { name: 'new-jwks', namespace: 'demo-charlie' };
-    const jwks = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'jwks.json': '<html>Sign in</html>' } };
-    await repository.write(NETWORK, [...broken, jwks]);
-    await push('Use an invalid JWK Set');
-    await reported('quorum-networks', { health: 'Degraded', messages: expect.stringMatching(tool.stalled) });
-    expect((await readyOf('charlie-validator'))?.message).toMatch(JWKS_INVALID);
-
-    await repository.write(NETWORK, network);
-    await push('Revert the JWK Set');
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
-    expect(await runningPods()).toEqual(before);
-  });
-
-  test('a validator that is removed in Git, with its organization, runs until it is voted out', async () => {
-    const isRunning = async (): Promise<boolean> => (await runningPods()).some((pod) => pod.startsWith('delta-'));
-    const { status } = await getJson<QuorumNode>(cluster, 'quorumnode', 'delta-validator', '-n', 'demo-delta');
-    const remaining = (await validators()).filter((address) => address !== status!.address!.toLowerCase());
-    expect(remaining).toHaveLength(3);
-    network = network.filter((manifest) => manifest !== named('delta-validator'));
-    named(CONSORTIUM).spec.validators.pop();
-    named(CONSORTIUM).spec.organizations.pop();
-    await repository.write(NETWORK, network);
-    await push('Remove a validator');
-
-    // Going below four validators needs confirmation, which pauses the removal for these checks.
-    await expect.poll(async () => (await readyOf('delta-validator'))?.reason, SOON).toBe('RemovalNeedsConfirmation');
-    await reported('quorum-networks', { health: tool.whileVoting });
-    expect(await isRunning()).toBe(true);
-    expect(await validators()).toHaveLength(4);
-
-    const confirmation = 'quorum-operator.io/confirm-removal=delta-validator';
-    await cluster.kubectl(['annotate', 'quorumnode', 'delta-validator', '-n', 'demo-delta', confirmation]);
-    await expect.poll(isRunning, SOON).toBe(false);
-    expect(await validators()).toEqual(remaining);
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
-  }, 600_000);
-
-  test('a pruned folder loses no key or volume, and reverting the commit continues the chain', async () => {
-    const block = await ask<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
-    const set = await validators();
-    await expectStoppedWithoutLoss(async () => {
-      await repository.git('rm', '-r', 'networks/demo');
-      await push('Remove the network by mistake');
+    afterAll(async () => {
+      if (!processes) return;
+      await processes.stop();
+      await pipeline?.uninstall();
+      await rm(processes.directory, { recursive: true });
+      await installChart(cluster, ['--reuse-values']);
+      await cluster.kubectl(['delete', 'configmap', 'other-network', '-n', 'default', '--ignore-not-found']);
+      await removeNetworks(cluster);
     });
-    const namespaces = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => `Namespace/demo-${name}`);
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: tool.listsKept ? namespaces : [] });
 
-    await repository.git('revert', '--no-commit', 'HEAD');
-    await push('Restore the network');
-    await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
-    expect(await ask('eth_getBlockByNumber', block.number, false)).toMatchObject({ hash: block.hash });
-    expect(await validators()).toEqual(set);
-    const head = Number(await ask('eth_blockNumber'));
-    await expect.poll(async () => Number(await ask('eth_blockNumber')), SOON).toBeGreaterThan(head);
-  }, 900_000);
+    test('the operator and the network sync, and are healthy only when every resource is Ready', async () => {
+      await reported('quorum-operator', { health: 'Healthy', outOfSync: [] });
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
+      const isReady = ({ status }: ResourceWithStatus) =>
+        status!.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True');
+      expect((await list<ResourceWithStatus>(KINDS)).map(isReady)).toEqual(Array(7).fill(true));
+      expect(await validators()).toHaveLength(4);
+    }, 700_000);
 
-  test('CRDs that are removed from Git are not pruned', async () => {
-    const crds = async (): Promise<string[]> =>
-      (await list('crds', '-l', 'app.kubernetes.io/name=quorum-operator')).map(
-        ({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`,
-      );
-    const before = await crds();
-    expect(before).not.toEqual([]);
-    // Remove the status readers' Role in the same commit. Its deletion shows that the tool has pruned.
-    await pipeline.writeOperator({ crds: { enabled: false }, statusReaders: { groups: [] } });
-    await push('Leave the CRDs out');
-    const role = ['get', 'role', 'quorum-operator-status-readers', '-n', OPERATOR_NAMESPACE, '--ignore-not-found'];
-    await expect.poll(async () => (await cluster.kubectl(role)).stdout, SOON).toBe('');
-    await reported('quorum-operator', { health: 'Healthy' });
-    expect(await crds()).toEqual(before);
-  });
+    test('nothing drifts: the next sync finds no difference and changes no object', async () => {
+      const chart = 'deployments,services,networkpolicies,roles,clusterroles,crds,validatingadmissionpolicies';
+      const written = async (): Promise<string[]> =>
+        (await list(`${KINDS},namespaces,configmaps,${chart}`)).flatMap(
+          ({ kind, metadata }) =>
+            (metadata.managedFields as { manager: string; time: string }[] | undefined)
+              ?.filter(({ manager }) => manager === pipeline.fieldManager)
+              .map(({ time }) => `${kind}/${metadata.name} generation ${metadata.generation}, written at ${time}`) ??
+            [],
+        );
+      const before = await written();
+      expect(before.join('\n')).toMatch(/Consortium\/demo .*Deployment\/quorum-operator /s);
+      await push('Change nothing');
+      await reported('quorum-operator', { health: 'Healthy', outOfSync: [] });
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
+      expect(await written()).toEqual(before);
+    });
 
-  test('deleting the Application or Kustomization loses no key or volume', async () => {
-    await expectStoppedWithoutLoss(() => pipeline.remove('quorum-networks'));
-  }, 600_000);
-});
+    test('a bad change is reported as degraded, restarts nothing and is fixed by a revert', async () => {
+      const before = await runningPods();
+      const broken = structuredClone(network);
+      const node = broken.find(({ metadata }) => metadata.name === 'charlie-validator')!;
+      node.spec.rpc.issuers[0].jwksConfigMapRef.name = 'new-jwks';
+      const metadata = { name: 'new-jwks', namespace: 'demo-charlie' };
+      const jwks = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'jwks.json': '<html>Sign in</html>' } };
+      await repository.write(NETWORK, [...broken, jwks]);
+      await push('Use an invalid JWK Set');
+      await reported('quorum-networks', { health: 'Degraded', messages: expect.stringMatching(tool.stalled) });
+      expect((await readyOf('charlie-validator'))?.message).toMatch(JWKS_INVALID);
+
+      await repository.write(NETWORK, network);
+      await push('Revert the JWK Set');
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
+      expect(await runningPods()).toEqual(before);
+    });
+
+    test('a validator that is removed in Git, with its organization, runs until it is voted out', async () => {
+      const isRunning = async (): Promise<boolean> => (await runningPods()).some((pod) => pod.startsWith('delta-'));
+      const { status } = await getJson<QuorumNode>(cluster, 'quorumnode', 'delta-validator', '-n', 'demo-delta');
+      const remaining = (await validators()).filter((address) => address !== status!.address!.toLowerCase());
+      expect(remaining).toHaveLength(3);
+      network = network.filter((manifest) => manifest !== named('delta-validator'));
+      named(CONSORTIUM).spec.validators.pop();
+      named(CONSORTIUM).spec.organizations.pop();
+      await repository.write(NETWORK, network);
+      await push('Remove a validator');
+
+      // Going below four validators needs confirmation, which pauses the removal for these checks.
+      await expect.poll(async () => (await readyOf('delta-validator'))?.reason, SOON).toBe('RemovalNeedsConfirmation');
+      await reported('quorum-networks', { health: tool.whileVoting });
+      expect(await isRunning()).toBe(true);
+      expect(await validators()).toHaveLength(4);
+
+      const confirmation = 'quorum-operator.io/confirm-removal=delta-validator';
+      await cluster.kubectl(['annotate', 'quorumnode', 'delta-validator', '-n', 'demo-delta', confirmation]);
+      await expect.poll(isRunning, SOON).toBe(false);
+      expect(await validators()).toEqual(remaining);
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: [] });
+    }, 600_000);
+
+    test('a pruned folder loses no key or volume, and reverting the commit continues the chain', async () => {
+      const block = await ask<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
+      const set = await validators();
+      await expectStoppedWithoutLoss(async () => {
+        await repository.git('rm', '-r', 'networks/demo');
+        await push('Remove the network by mistake');
+      });
+      const namespaces = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => `Namespace/demo-${name}`);
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: tool.listsKept ? namespaces : [] });
+
+      await repository.git('revert', '--no-commit', 'HEAD');
+      await push('Restore the network');
+      await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
+      expect(await ask('eth_getBlockByNumber', block.number, false)).toMatchObject({ hash: block.hash });
+      expect(await validators()).toEqual(set);
+      const head = Number(await ask('eth_blockNumber'));
+      await expect.poll(async () => Number(await ask('eth_blockNumber')), SOON).toBeGreaterThan(head);
+    }, 900_000);
+
+    test('CRDs that are removed from Git are not pruned', async () => {
+      const crds = async (): Promise<string[]> =>
+        (await list('crds', '-l', 'app.kubernetes.io/name=quorum-operator')).map(
+          ({ metadata }) => `${metadata.uid} ${metadata.deletionTimestamp}`,
+        );
+      const before = await crds();
+      expect(before).not.toEqual([]);
+      // Remove the status readers' Role in the same commit. Its deletion shows that the tool has pruned.
+      await pipeline.writeOperator({ crds: { enabled: false }, statusReaders: { groups: [] } });
+      await push('Leave the CRDs out');
+      const role = ['get', 'role', 'quorum-operator-status-readers', '-n', OPERATOR_NAMESPACE, '--ignore-not-found'];
+      await expect.poll(async () => (await cluster.kubectl(role)).stdout, SOON).toBe('');
+      await reported('quorum-operator', { health: 'Healthy' });
+      expect(await crds()).toEqual(before);
+    });
+
+    test('deleting the Application or Kustomization loses no key or volume', async () => {
+      await expectStoppedWithoutLoss(() => pipeline.remove('quorum-networks'));
+    }, 600_000);
+  },
+);

@@ -6,14 +6,14 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
 import { killValidatorUnderLoad } from '../src/scenario/kill-validator.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { stopOperator } from '../src/scenario/operator-faults.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 /** The fields of a live object that these tests read. */
 interface Live {
@@ -44,12 +44,12 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
     const ready = node?.status?.conditions?.find(({ type }: { type: string }) => type === 'Ready');
     return { reason: ready?.reason as string | undefined, message: String(ready?.message ?? '') };
   };
-  const becomes = (name: string, namespace: string, reason: string, timeout = 120_000) =>
+  const waitForReason = (name: string, namespace: string, reason: string, timeout = 120_000) =>
     expect.poll(async () => (await reasonOf(name, namespace)).reason, { timeout, interval: 1_000 }).toBe(reason);
   const ready = (timeoutSeconds = 240) => waitReady(cluster, consoleOutput(), timeoutSeconds);
   const podUid = async (name = `${NODE}-0`, namespace = NAMESPACE) => (await get('pod', name, namespace))?.metadata.uid;
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
-  const validators = () => askGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
+  const validators = () => callGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
 
   /** Deletes an object and expects the operator to recreate it without replacing the pods. */
   async function expectRecreated(kind: string, name: string, namespace: string, pods: string[]): Promise<void> {
@@ -75,7 +75,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
   }
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     issuers = await onlyExample(cluster);
     emergency = await declareEmergency(cluster, 'things are broken by hand, to see them heal');
   });
@@ -230,7 +230,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
     try {
       await confirmDeletion(cluster, `secret/${name}`, NAMESPACE);
       await cluster.kubectl(['delete', 'secret', name, '-n', NAMESPACE]);
-      await becomes(NODE, NAMESPACE, 'KeyLost');
+      await waitForReason(NODE, NAMESPACE, 'KeyLost');
       const conditions = (await get('quorumnode', NODE))!.status.conditions as { type: string; status: string }[];
       const stalled = { type: 'Stalled', status: 'True', reason: 'KeyLost' };
       expect(conditions).toContainEqual(expect.objectContaining(stalled));
@@ -266,7 +266,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
       const proposals = async () =>
         Promise.all(
           ['alpha', 'bravo', 'charlie'].map((organization) =>
-            askGeth<object>(cluster, `demo-${organization}`, `${organization}-validator-0`, 'istanbul_candidates'),
+            callGeth<object>(cluster, `demo-${organization}`, `${organization}-validator-0`, 'istanbul_candidates'),
           ),
         );
       const keptUids = async () => [
@@ -280,7 +280,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
         kept = await keptUids();
         address = (await get('quorumnode', name, namespace))!.status.address;
         await cluster.kubectl(['delete', 'quorumnode', name, '-n', namespace, '--wait=false']);
-        await becomes(name, namespace, 'RemovalNeedsConfirmation');
+        await waitForReason(name, namespace, 'RemovalNeedsConfirmation');
         expect((await reasonOf(name, namespace)).message).toContain(
           `kubectl annotate quorumnode ${name} -n ${namespace} quorum-operator.io/confirm-removal=${name}`,
         );
@@ -329,8 +329,8 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
     'real GoQuorum (GOQUORUM_BIN) on a local cluster: adding and removing a fifth validator',
     () => {
       const name = 'charlie-second';
-      const annotateVoters = async (word: string) => {
-        const annotation = `quorum-operator.io/withhold-votes${word}`;
+      const annotateVoters = async (suffix: string) => {
+        const annotation = `quorum-operator.io/withhold-votes${suffix}`;
         for (const voter of ['alpha', 'bravo'])
           await kubectl('annotate', 'quorumnode', `${voter}-validator`, '-n', `demo-${voter}`, annotation);
       };
@@ -339,13 +339,13 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
         const node = (await get('quorumnode', NODE))!;
         const metadata = { name, namespace: NAMESPACE };
         await applyManifests(cluster, [{ apiVersion: node.apiVersion, kind: node.kind, metadata, spec: node.spec }]);
-        await becomes(name, NAMESPACE, 'Serving', 180_000);
+        await waitForReason(name, NAMESPACE, 'Serving', 180_000);
         expect(await validators()).toHaveLength(4);
         await annotateVoters('=true');
         const declared = { organization: ORGANIZATION, node: name };
         const patch = JSON.stringify([{ op: 'add', path: '/spec/validators/-', value: declared }]);
         await kubectl('patch', 'consortium', 'demo', '--type=json', '-p', patch);
-        await becomes(name, NAMESPACE, 'VotesMissing');
+        await waitForReason(name, NAMESPACE, 'VotesMissing');
         expect((await reasonOf(name)).message).toMatch(/\b2 .*\(charlie, delta\).* 3 .*alpha, bravo/);
         await sleep(10_000); // Wait several blocks: two of four votes must not be enough.
         expect(await validators()).toHaveLength(4);

@@ -14,7 +14,7 @@ import { parseAllDocuments } from 'yaml';
 import { p11KitModule } from '../fixtures/p11-kit/image.ts';
 import { makeRemoteTokens, type RemoteTokens } from '../fixtures/remote-hsm/tokens.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
-import { liveReport, unmet } from '../src/scenario/live-checklist.ts';
+import { liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import {
   DATABASE_NAMESPACE,
@@ -23,7 +23,7 @@ import {
   removePayloadDatabase,
   startPayloadDatabase,
 } from '../src/scenario/payload-database.ts';
-import { hasCluster, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/stage.ts';
 
 const [NAMESPACE, SIGNER, NODE] = ['demo-alpha', 'alpha-signer', 'alpha-validator'];
 
@@ -48,7 +48,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
   const send = () => sendTransactions(cluster, images, issuer, [{ user: 'alice', node: NODE, count: 1 }]);
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     await removeNetworks(cluster);
     tokens = await makeRemoteTokens();
     const { image, module } = await p11KitModule('hsm-client');
@@ -120,7 +120,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     expect((await send()).map(({ from }) => from.toLowerCase())).toEqual([tokens.address.toLowerCase()]);
     const wanted = ['host.hardened', 'tessera.core-dumps'].map((id) => ({ id, name: NODE, verdict: 'Pass' as const }));
     const report = () => liveReport(cluster, CONSORTIUM);
-    await expect.poll(async () => unmet(await report(), wanted), { timeout: 180_000, interval: 3_000 }).toEqual([]);
+    await expect.poll(async () => unmetRows(await report(), wanted), { timeout: 180_000, interval: 3_000 }).toEqual([]);
     expect(JSON.stringify((await report())?.controls.find(({ id }) => id === 'host.hardened'))).toContain(
       'hsm-daemon uid 10006',
     );
@@ -142,8 +142,8 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
   }, 600_000);
 
   test('the database password is rotated without a restart', async () => {
-    const door = 'jsonpath={.status.initContainerStatuses[?(@.name=="door")].containerID}';
-    const before = await kubectl('get', 'pod', `${NODE}-0`, '-o', door);
+    const gateway = 'jsonpath={.status.initContainerStatuses[?(@.name=="door")].containerID}';
+    const before = await kubectl('get', 'pod', `${NODE}-0`, '-o', gateway);
     const psql = async (input: string) => {
       const command = ['psql', '-h', '/data', '-U', 'tessera', '-qAt', '-v', 'ON_ERROR_STOP=1', 'postgres'];
       const args = ['exec', '-i', 'deployment/payloads', '-n', DATABASE_NAMESPACE, '--', ...command];
@@ -155,6 +155,6 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     await expect.poll(() => psql(`SELECT count(*) > 0 ${sessions}`), { timeout: 180_000, interval: 2_000 }).toBe('t');
     await ready(`pod/${NODE}-0`);
     expect(await send()).toHaveLength(1);
-    expect(await kubectl('get', 'pod', `${NODE}-0`, '-o', door)).toBe(before);
+    expect(await kubectl('get', 'pod', `${NODE}-0`, '-o', gateway)).toBe(before);
   }, 600_000);
 });

@@ -3,20 +3,20 @@ import { join, resolve } from 'node:path';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, namespace as namespaceManifest } from '@quorum-operator/tools/demo/install.ts';
-import { CLIENT_NAMESPACE, CONSORTIUM, usersOf } from '@quorum-operator/tools/demo/network.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, jwksConfigMap } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
-import { createLoginKey, issuerOf } from '@quorum-operator/tools/demo/users.ts';
+import { createIssuer, createLoginKey } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { askGethAll } from '../src/scenario/consensus.ts';
+import { callGethBatch } from '../src/scenario/consensus.ts';
 import { ExistingNetwork, type NetworkShape } from '../src/scenario/existing-network.ts';
-import { quorumBeside } from '../src/scenario/kubectl-quorum.ts';
-import { bringVolume } from '../src/scenario/old-node.ts';
+import { quorumInProcessNetwork } from '../src/scenario/kubectl-quorum.ts';
+import { createHostVolume } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { type Outside, openOutside } from '../src/scenario/outside.ts';
-import { ownSigner } from '../src/scenario/own-signer.ts';
-import { becomeReady, bringKey, namespaceOf, validator } from '../src/scenario/small-network.ts';
-import { hasGoQuorum, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { deploymentSigner } from '../src/scenario/own-signer.ts';
+import { importNodeKey, namespaceOf, validator, waitForNodesReady } from '../src/scenario/small-network.ts';
+import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const MOVED = { name: CONSORTIUM, organization: 'alpha' };
 const namespace = namespaceOf(MOVED);
@@ -65,7 +65,7 @@ interface Block {
   transactions: string[];
 }
 
-describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
+describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
   ['a network like that of the official Helm chart', likeTheChart],
   ['a legacy istanbul network with flags', legacy],
 ])('import plan: %s (nightly, GOQUORUM_BIN, a local cluster)', (_, shape) => {
@@ -123,11 +123,11 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await applyManifests(cluster, [validator(MOVED, 'new-member', { role: 'Member' })]);
     await reports('new-member', 'BlocksRejected');
     await declare();
-    await becomeReady(cluster, MOVED, ['new-member']);
+    await waitForNodesReady(cluster, MOVED, ['new-member']);
   }
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     await removeNetworks(cluster);
     outside = await openOutside(cluster, []);
     old = await ExistingNetwork.start(process.env.GOQUORUM_BIN!, outside, shape);
@@ -146,7 +146,7 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     await blocksPass(12);
     const [out, commandLine] = [join(old.folder, 'plan'), join(old.folder, 'cmdline')];
     await writeFile(commandLine, ['geth', ...old.validators[0]!.args].join('\0'));
-    const planned = await quorumBeside(
+    const planned = await quorumInProcessNetwork(
       outside.pid,
       ...['import', 'plan', ...old.validators.flatMap(({ url }) => ['--rpc', url])],
       ...['--genesis', old.member.genesisFile, '--command-line', commandLine, '--out', out, '-o', 'json'],
@@ -175,13 +175,18 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     const begin = await old.head();
     for (const { name, address, claimName, manifest } of nodes) {
       const node = old.validators.find(({ key }) => key.address === address)!;
-      await bringKey(cluster, MOVED, name, shape === legacy ? `\uFEFF${node.key.nodekey} \r\n\r\n` : node.key.nodekey);
+      await importNodeKey(
+        cluster,
+        MOVED,
+        name,
+        shape === legacy ? `\uFEFF${node.key.nodekey} \r\n\r\n` : node.key.nodekey,
+      );
       await node.stop();
       await blocksPass(4);
-      await bringVolume(cluster, MOVED, { volume: volumeOf(name), claimName }, node.dataDirectory);
+      await createHostVolume(cluster, MOVED, { volume: volumeOf(name), claimName }, node.dataDirectory);
       const move = () => apply(resolve(out, manifest));
       await (shape === likeTheChart && name === nodes[0]!.name ? withWrongGenesis(name, move) : move());
-      await becomeReady(cluster, MOVED, [name]);
+      await waitForNodesReady(cluster, MOVED, [name]);
       const author = async () =>
         (await old.ask<{ Author: string }>([{ method: 'istanbul_getSignersFromBlock' }]))[0]!.Author;
       await expect.poll(author, { timeout: 120_000, interval: 300 }).toBe(address);
@@ -194,7 +199,7 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
     const calls = numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [number, false] }));
     const blocks = await old.ask<Block>(calls);
     const moved = async () =>
-      (await askGethAll<Block | null>(cluster, namespace, `${nodes[0]!.name}-0`, calls)).at(-1)?.hash;
+      (await callGethBatch<Block | null>(cluster, namespace, `${nodes[0]!.name}-0`, calls)).at(-1)?.hash;
     await expect.poll(moved).toBe(blocks.at(-1)!.hash);
     expect(blocks.flatMap(({ transactions }) => transactions)).toEqual(sent);
     if (shape === legacy)
@@ -217,11 +222,11 @@ describe.skipIf(!hasTime() || !isLocal() || !hasGoQuorum()).each([
   }, 1_200_000);
 
   test('the imported network mines a transaction signed in the HSM', async () => {
-    const issuer = await issuerOf(MOVED.name, MOVED.organization, await createLoginKey());
-    await applyManifests(cluster, [namespaceManifest(CLIENT_NAMESPACE), usersOf(issuer)]);
+    const issuer = await createIssuer(MOVED.name, MOVED.organization, await createLoginKey());
+    await applyManifests(cluster, [namespaceManifest(CLIENT_NAMESPACE), jwksConfigMap(issuer)]);
     // One signer name per network, because users are enrolled once per signer name.
     const name = `signer-${shape.chainId}`;
-    await applyManifests(cluster, [{ ...ownSigner, metadata: { name, namespace } }]);
+    await applyManifests(cluster, [{ ...deploymentSigner, metadata: { name, namespace } }]);
     await cluster.kubectl(['wait', `hsmsigner/${name}`, '-n', namespace, '--for=condition=Ready', '--timeout=300s'], {
       timeoutMs: 330_000,
     });

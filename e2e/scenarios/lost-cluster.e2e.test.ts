@@ -3,9 +3,9 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
 import {
   CONSORTIUM,
+  jwksConfigMap,
   ORGANIZATIONS,
   organizationNamespace,
-  usersOf,
   waitReady,
 } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -13,14 +13,14 @@ import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
 import { declareEmergency } from '../src/scenario/break-glass.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
-import { ADOPTED, bringChain, openAnother } from '../src/scenario/lost-cluster.ts';
+import { ADOPTED, importChainData, openSecondCluster } from '../src/scenario/lost-cluster.ts';
 import { applyRestored, identityOf, loadSignerDatabase } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const MEMBER = 'alpha-member';
@@ -33,12 +33,12 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
   let images: Images;
   let parts: Parts;
   let issuers: Map<string, Issuer>;
-  const places = new Map<string, BackupPlace>();
+  const places = new Map<string, BackupVolume>();
 
   beforeAll(async () => {
-    ({ cluster, images, parts } = await openStage());
+    ({ cluster, images, parts } = await openSharedCluster());
     issuers = await lightExample(cluster);
-    for (const name of ORGANIZATIONS) places.set(name, await BackupPlace.open(cluster, name));
+    for (const name of ORGANIZATIONS) places.set(name, await BackupVolume.open(cluster, name));
   });
   afterAll(async () => {
     for (const place of places.values()) await place.close();
@@ -57,35 +57,35 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     const { hash } = await block(cluster, copied.block);
     const chainData = { nodeRef: { name: MEMBER }, method: 'ColdCopy' };
     await Promise.all(
-      [...places].map(([name, place]) => place.make(`${name}-weekly`, 500, name === 'alpha' ? { chainData } : {})),
+      [...places].map(([name, place]) => place.create(`${name}-weekly`, 500, name === 'alpha' ? { chainData } : {})),
     );
     // This transaction is missing from the chain copy, but is in the next backup of the signer database.
     const later = (await pay(cluster)).at(-1)!;
-    await alpha.make('alpha-nightly', 300);
+    await alpha.create('alpha-nightly', 300);
     const stored = new Map<string, string>();
     for (const [name, place] of places) {
-      stored.set(name, await place.bringOut(name === 'alpha' ? 'alpha-nightly' : `${name}-weekly`));
+      stored.set(name, await place.copyOut(name === 'alpha' ? 'alpha-nightly' : `${name}-weekly`));
     }
     const weekly = join(alpha.folder, 'copied');
-    expect(await alpha.restore(await alpha.bringOut('alpha-weekly'), '--to', weekly)).toMatch(
+    expect(await alpha.restore(await alpha.copyOut('alpha-weekly'), '--to', weekly)).toMatch(
       new RegExp(`${MEMBER} .*block \\d+`),
     );
     await removeNetworks(cluster);
-    another = await openAnother(cluster, `${cluster.name}-another`, images, parts);
+    another = await openSecondCluster(cluster, `${cluster.name}-another`, images, parts);
 
     // Restore keys, CAs and the chain before the Consortium exists.
     const restored = (name: string) => join(places.get(name)!.folder, 'restored');
     for (const [name, place] of places) {
       const namespace = organizationNamespace(name);
       await another.kubectl(['create', 'namespace', namespace]);
-      if (name === 'alpha') await bringChain(another, images, join(weekly, 'chain'));
+      if (name === 'alpha') await importChainData(another, images, join(weekly, 'chain'));
       const labels = [`quorum-operator.io/consortium=${CONSORTIUM}`, `quorum-operator.io/organization=${name}`];
       await another.kubectl(['label', 'namespace', namespace, ...labels]);
       await place.restoreIn(another, stored.get(name)!, '--apply');
       await place.restore(stored.get(name)!, '--to', restored(name));
     }
     await applyRestored(another, restored('alpha'), (kind) => kind === 'Consortium');
-    await applyManifests(another, [...issuers.values()].map(usersOf));
+    await applyManifests(another, [...issuers.values()].map(jwksConfigMap));
     await applyRestored(another, restored('alpha'), (kind) => kind === 'HsmSigner');
     await declareEmergency(another, 'the database of a signer is restored');
     await loadSignerDatabase(another, images, restored('alpha'));
@@ -97,7 +97,7 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
       const wanted = (kind: string, node: string) => kind === 'TesseraNode' || [MEMBER, ...first].includes(node);
       await applyRestored(another, restored(name), wanted, adopt);
     }
-    await expect.poll(() => behind(another!, first), { timeout: 300_000, interval: 2_000 }).toEqual([]);
+    await expect.poll(() => laggingNodes(another!, first), { timeout: 300_000, interval: 2_000 }).toEqual([]);
     for (const name of ORGANIZATIONS) {
       await applyRestored(another, restored(name), (kind) => kind !== 'Consortium', adopt);
     }
@@ -114,7 +114,7 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
 });
 
 const ask = <T>(at: Cluster, method: string, params: unknown[]) =>
-  askGeth<T>(at, organizationNamespace('delta'), 'delta-validator-0', method, params);
+  callGeth<T>(at, organizationNamespace('delta'), 'delta-validator-0', method, params);
 const block = (at: Cluster, number: number) =>
   ask<{ hash: string }>(at, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
 
@@ -124,7 +124,7 @@ interface Node {
 }
 
 /** Names of the nodes that have not yet reported all blocks of the chain copy. */
-async function behind(at: Cluster, names: readonly string[]): Promise<string[]> {
+async function laggingNodes(at: Cluster, names: readonly string[]): Promise<string[]> {
   const { items } = JSON.parse((await at.kubectl(['get', 'quorumnodes', '-A', '-o', 'json'])).stdout) as {
     items: Node[];
   };

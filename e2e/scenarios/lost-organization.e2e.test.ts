@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
-import { CONSORTIUM, organizationNamespace, usersOf, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { CONSORTIUM, jwksConfigMap, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
 import { declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import {
   applyRestored,
@@ -18,7 +18,7 @@ import {
   volumesOf,
 } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const MEMBER = 'alpha-member';
@@ -30,13 +30,13 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let cluster: Cluster;
     let images: Images;
     let issuer: Issuer;
-    let place: BackupPlace;
+    let place: BackupVolume;
     let emergency: string[] = [];
 
     beforeAll(async () => {
-      ({ cluster, images } = await openStage());
+      ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
-      place = await BackupPlace.open(cluster, 'alpha');
+      place = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
       await endEmergency(cluster, emergency);
@@ -48,8 +48,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
       const paid = await pay();
       const before = await identityOf(cluster, 'alpha');
-      await place.make('alpha-nightly', 500);
-      const backup = await place.bringOut('alpha-nightly');
+      await place.create('alpha-nightly', 500);
+      const backup = await place.copyOut('alpha-nightly');
       const volumes = await volumesOf(cluster, NAMESPACE);
       expect(volumes.length).toBeGreaterThanOrEqual(5);
 
@@ -57,13 +57,13 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const left = await volumesOf(cluster, NAMESPACE);
       expect(left.filter((name) => volumes.includes(name))).toEqual([]);
       await expect
-        .poll(consortiumSays, { timeout: 60_000, interval: 1_000 })
+        .poll(consortiumReadyText, { timeout: 60_000, interval: 1_000 })
         .toMatch(/^KeyLost .*demo-alpha\/organization-ca/);
 
       expect(await place.restore(backup, '--apply')).toContain('Secret/organization-ca');
       const restored = join(place.folder, 'restored');
       await place.restore(backup, '--to', restored);
-      await applyManifests(cluster, [usersOf(issuer)]);
+      await applyManifests(cluster, [jwksConfigMap(issuer)]);
       await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
       emergency = await declareEmergency(cluster, 'the database of a signer is restored');
       await loadSignerDatabase(cluster, images, restored);
@@ -78,14 +78,14 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(first).toMatchObject({ from: paid[0]!.from, nonce: paid.at(-1)!.nonce + 1 });
     }, 1_200_000);
 
-    async function consortiumSays(): Promise<string> {
+    async function consortiumReadyText(): Promise<string> {
       const path = 'jsonpath={range .status.conditions[?(@.type=="Ready")]}{.reason} {.message}{end}';
       return (await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', path])).stdout;
     }
     async function lastProposer(): Promise<string> {
       const [pod, params] = ['bravo-validator-0', ['latest', false]];
       const bravo = organizationNamespace('bravo');
-      return (await askGeth<{ miner: string }>(cluster, bravo, pod, 'eth_getBlockByNumber', params)).miner;
+      return (await callGeth<{ miner: string }>(cluster, bravo, pod, 'eth_getBlockByNumber', params)).miner;
     }
   },
 );

@@ -6,12 +6,12 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
 import { applyRestored, identityOf, loseNamespace } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { OwnParts } from '../src/scenario/own-parts.ts';
+import { ExternalServices } from '../src/scenario/own-parts.ts';
 import { readPayloads, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const NAMESPACE = organizationNamespace('bravo');
 const MEMBER = 'bravo-member';
@@ -22,15 +22,15 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
   let cluster: Cluster;
   let images: Images;
   let issuer: Issuer;
-  let own: OwnParts;
-  let place: BackupPlace;
+  let own: ExternalServices;
+  let place: BackupVolume;
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     await removeNetworks(cluster);
-    ({ parts: own, issuer } = await OwnParts.start(cluster, images));
+    ({ parts: own, issuer } = await ExternalServices.start(cluster, images));
     await waitReady(cluster, consoleOutput(), 300);
-    place = await BackupPlace.open(cluster, 'bravo');
+    place = await BackupVolume.open(cluster, 'bravo');
   });
   afterAll(async () => {
     await place?.close();
@@ -45,8 +45,8 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
     expect(paid[0]?.from).toBe(own.account);
     const [{ sent, digest }] = (await sendPayloads(keeper, ['kept for long'], [])) as [SentPayload];
     const before = await identityOf(cluster, 'bravo');
-    await place.make('bravo-nightly', 300);
-    const backup = await place.bringOut('bravo-nightly');
+    await place.create('bravo-nightly', 300);
+    const backup = await place.copyOut('bravo-nightly');
 
     await loseNamespace(cluster, NAMESPACE);
     await own.loseDatabases();
@@ -54,7 +54,7 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
     const restored = join(place.folder, 'restored');
     await place.restore(backup, '--apply');
     await place.restore(backup, '--to', restored);
-    await own.bring(issuer);
+    await own.provide(issuer);
     await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
     await own.loadDatabases(restored);
     await applyRestored(cluster, restored, (kind) => kind !== 'Consortium');

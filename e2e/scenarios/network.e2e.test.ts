@@ -6,13 +6,13 @@ import type { BlockLine } from '@quorum-operator/cli/export/chain.ts';
 import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { curlCommand, filesOf, proxyCommand } from '@quorum-operator/tools/demo/commands.ts';
+import { curlCommand, proxyCommand, workstationFiles } from '@quorum-operator/tools/demo/commands.ts';
 import { deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { EXAMPLE, type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { readiness, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
-import { tryRefused } from '@quorum-operator/tools/demo/refusals.ts';
+import { tryUnauthorizedAccess } from '@quorum-operator/tools/demo/refusals.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { prepareWorkstation } from '@quorum-operator/tools/demo/workstation.ts';
@@ -21,13 +21,13 @@ import { expectMined, expectPageSends, withProxy } from '../src/docs/quick-start
 import { importExport } from '../src/goquorum/import-export.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { childrenOf } from '../src/scenario/children.ts';
-import { Desk } from '../src/scenario/desk.ts';
+import { ExportClient } from '../src/scenario/desk.ts';
 import { podFacts } from '../src/scenario/evidence.ts';
 import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { applyInReverse, deleteConsortium, deleteNamespaces, survivors } from '../src/scenario/lifecycle.ts';
 import { onlyExample, removeNetworks } from '../src/scenario/only-example.ts';
 import { type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 import { writesSince } from '../src/scenario/writes.ts';
 
 const OPERATOR_USER = `system:serviceaccount:${OPERATOR_NAMESPACE}:quorum-operator`;
@@ -68,7 +68,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     kubectl('get', object, '-n', namespace, '--ignore-not-found', '-o', `jsonpath=${path}`);
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     issuers = await onlyExample(cluster);
   });
 
@@ -91,15 +91,15 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   });
 
   describe('CLI commands from a workstation', () => {
-    let desk: Desk;
+    let workstationCli: ExportClient;
     beforeAll(async () => {
-      desk = await Desk.open(cluster, issuers.get('alpha') as Issuer, 'alpha-member');
+      workstationCli = await ExportClient.open(cluster, issuers.get('alpha') as Issuer, 'alpha-member');
     });
-    afterAll(() => desk?.close());
+    afterAll(() => workstationCli?.close());
 
     test('a signer command and the proxy work, replace a deleted relay and clean up', async () => {
       const relays = ['-n', 'quorum-clients', '-l', 'app.kubernetes.io/name=quorum-relay'];
-      const { organization } = desk;
+      const { organization } = workstationCli;
       const access = ['--kubeconfig', cluster.kubeconfig, ...(cluster.context ? ['--context', cluster.context] : [])];
       const command = [PROGRAM, 'proxy', ...organization, '--read-only', '--port', '0', ...access];
       const proxy = await startProxy(process.execPath, command, { PATH: process.env.PATH });
@@ -121,34 +121,36 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     }, 600_000);
 
     test('exports the validators, permissions and genesis', async () => {
-      await desk.export('--to', '0');
-      await desk.verify();
-      expect((await desk.read<{ validators: string[] }>('validators.json')).validators).toHaveLength(4);
-      expect(JSON.stringify(await desk.read('permissions.json'))).toContain('"name":"alpha-member"');
-      expect(await desk.read('genesis.json')).toMatchObject({ config: { chainId: 83210, isQuorum: true } });
+      await workstationCli.export('--to', '0');
+      await workstationCli.verify();
+      expect((await workstationCli.read<{ validators: string[] }>('validators.json')).validators).toHaveLength(4);
+      expect(JSON.stringify(await workstationCli.read('permissions.json'))).toContain('"name":"alpha-member"');
+      expect(await workstationCli.read('genesis.json')).toMatchObject({ config: { chainId: 83210, isQuorum: true } });
     });
 
     test.skipIf(!process.env.GOQUORUM_BIN)(
       'real GoQuorum (GOQUORUM_BIN): exports the chain incrementally with a private payload, and a fresh geth imports it to the same head',
       async () => {
         const chain = ({ files }: Manifest) => files.filter(({ name }) => /^blocks-.*\.jsonl$/.test(name));
-        await desk.export();
-        const before = await desk.read<Manifest>('manifest.json');
-        const who = { cluster, images, issuer: issuers.get('alpha') as Issuer, user: 'alice', node: 'alpha-member' };
+        await workstationCli.export();
+        const before = await workstationCli.read<Manifest>('manifest.json');
+        const sender = { cluster, images, issuer: issuers.get('alpha') as Issuer, user: 'alice', node: 'alpha-member' };
         const recipient = await fieldOf('tesseranode/bravo-tessera', 'demo-bravo', '{.status.publicKeys[0]}');
-        const [sent] = (await sendPayloads(who, ['for the archive'], [recipient])) as [SentPayload];
-        await desk.export('--private');
-        await desk.verify();
+        const [sent] = (await sendPayloads(sender, ['for the archive'], [recipient])) as [SentPayload];
+        await workstationCli.export('--private');
+        await workstationCli.verify();
 
-        const now = await desk.read<Manifest>('manifest.json');
+        const now = await workstationCli.read<Manifest>('manifest.json');
         const since = expect.objectContaining({ from: before.head.number + 1, to: now.head.number });
         expect(chain(now)).toEqual([...chain(before), since]);
-        const blocks = (await Promise.all(chain(now).map(({ name }) => desk.lines<BlockLine>(name)))).flat();
+        const blocks = (await Promise.all(chain(now).map(({ name }) => workstationCli.lines<BlockLine>(name)))).flat();
         expect(blocks.map(({ block }) => Number(block.number))).toEqual(blocks.map((_, index) => index + 1));
-        expect(importExport(process.env.GOQUORUM_BIN!, desk.folder, join(desk.folder, 'fresh'))).toBe(now.head.hash);
+        expect(
+          importExport(process.env.GOQUORUM_BIN!, workstationCli.folder, join(workstationCli.folder, 'fresh')),
+        ).toBe(now.head.hash);
 
         const payload = `0x${Buffer.from(sent.sent).toString('hex')}`;
-        expect(await desk.lines('private.jsonl')).toEqual([
+        expect(await workstationCli.lines('private.jsonl')).toEqual([
           expect.objectContaining({ transaction: sent.hash, digest: sent.digest, payload }),
         ]);
         const signer = await fieldOf('hsmsigner/alpha-signer', 'demo-alpha', '{.status.accounts[0].address}');
@@ -156,7 +158,9 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
         const signed = blocks.flatMap(({ block }) => block.transactions).filter(({ from }) => from === address);
         expect(signed.length).toBeGreaterThanOrEqual(10);
         const nonce = `0x${signed.length.toString(16)}`;
-        expect(await desk.lines('accounts.jsonl')).toContainEqual(expect.objectContaining({ address, nonce }));
+        expect(await workstationCli.lines('accounts.jsonl')).toContainEqual(
+          expect.objectContaining({ address, nonce }),
+        );
       },
     );
   });
@@ -172,7 +176,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
           deployToken(url, account),
           expectMined(curlCommand(workstation, account), url),
         ]);
-        await writeFile(filesOf(directory).erc20, token.contractAddress);
+        await writeFile(workstationFiles(directory).erc20, token.contractAddress);
         await expectPageSends(url, workstation);
       });
     } finally {
@@ -181,7 +185,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   });
 
   test.concurrent('refuses a missing token, a foreign token, an unlisted pod, and exec and similar access', async () => {
-    const refusals = await tryRefused(cluster, images, 'alpha', 'alpha-member');
+    const refusals = await tryUnauthorizedAccess(cluster, images, 'alpha', 'alpha-member');
     expect(refusals).toHaveLength(8);
     expect(refusals.filter(({ refused }) => !refused)).toEqual([]);
   });
@@ -239,10 +243,10 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
         const bookkeeping = (resource: string) =>
           resource.endsWith('/status') || ['events', 'leases', 'checklistreports'].includes(resource);
         // A new leader runs the ingress probe Job in its own namespace.
-        const outsider = (resource: string, namespace?: string) =>
+        const isIngressProbe = (resource: string, namespace?: string) =>
           resource === 'jobs' && namespace === OPERATOR_NAMESPACE;
         const children = writes.filter(
-          ({ resource, namespace }) => !bookkeeping(resource) && !outsider(resource, namespace),
+          ({ resource, namespace }) => !bookkeeping(resource) && !isIngressProbe(resource, namespace),
         );
         expect(children).toEqual([]);
         expect(await podIdentities(cluster)).toEqual(pods);
@@ -278,8 +282,8 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     await deleteNamespaces(cluster, 'demo');
 
     const issuer = issuers.get('alpha') as Issuer;
-    const seen = await applyInReverse(cluster, 'demo', 'reversed', issuer);
-    expect(seen).toMatch(/Consortium.*(not|missing|reversed)/i);
+    const messages = await applyInReverse(cluster, 'demo', 'reversed', issuer);
+    expect(messages).toMatch(/Consortium.*(not|missing|reversed)/i);
     await waitReady(cluster, consoleOutput(), 420);
     // Compare only the differences, because a failure message has room for few names.
     const differences = async () => {

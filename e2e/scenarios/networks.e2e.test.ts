@@ -1,5 +1,5 @@
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
 import {
@@ -17,20 +17,20 @@ import {
   waitReady,
 } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
-import { STRANGER_NAMESPACE } from '@quorum-operator/tools/demo/refusals.ts';
+import { UNAUTHORIZED_NAMESPACE } from '@quorum-operator/tools/demo/refusals.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { OUTSIDE, type Outside, openOutside } from '../src/scenario/outside.ts';
-import { expectedAnswers, type Prober, probeAll } from '../src/scenario/reach.ts';
+import { expectedResults, type Prober, probeAll } from '../src/scenario/reach.ts';
 import * as remote from '../src/scenario/remote-member.ts';
-import { hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');
 const charlie = organizationNamespace('charlie');
 
 /** The labels that the operator gives to such a pod. */
-const as = (
+const podLabels = (
   program: 'goquorum' | 'tessera' | 'hsm-signer' | 'postgres',
   component: 'node' | 'tessera' | 'signer-token' | 'postgres',
   organization: string,
@@ -39,7 +39,7 @@ const as = (
 ) => childLabels({ program, component, organization, instance, consortium: CONSORTIUM, signer });
 
 /** Labels that any cluster user could set to imitate an operator-managed pod, without naming an instance. */
-const borrowed = {
+const imitatedLabels = {
   [labels.managedBy]: MANAGED_BY,
   [labels.consortium]: CONSORTIUM,
   [labels.organization]: 'alpha',
@@ -54,44 +54,44 @@ const probers: Prober[] = [
     namespace: CLIENT_NAMESPACE,
     allowed: ['gateway', 'gatewayOfCharlie', 'api', 'kubelet', 'outside', 'web'],
   },
-  { name: 'unauthorized', namespace: STRANGER_NAMESPACE, allowed: ['api', 'kubelet', 'outside', 'web'] },
+  { name: 'unauthorized', namespace: UNAUTHORIZED_NAMESPACE, allowed: ['api', 'kubelet', 'outside', 'web'] },
   {
     name: 'unauthorized-in-our-labels',
-    namespace: STRANGER_NAMESPACE,
-    labels: borrowed,
+    namespace: UNAUTHORIZED_NAMESPACE,
+    labels: imitatedLabels,
     allowed: ['api', 'kubelet', 'outside', 'web'],
   },
   { name: 'fresh', namespace: alpha, allowed: [] },
-  { name: 'fresh-in-our-labels', namespace: alpha, labels: borrowed, allowed: [] },
+  { name: 'fresh-in-our-labels', namespace: alpha, labels: imitatedLabels, allowed: [] },
   {
     name: 'member',
     namespace: alpha,
-    labels: as('goquorum', 'node', 'alpha', 'alpha-member', 'alpha-signer'),
+    labels: podLabels('goquorum', 'node', 'alpha', 'alpha-member', 'alpha-signer'),
     allowed: ['gateway', 'peer', 'peerOfCharlie', 'q2t', 'database'],
   },
   {
     name: 'node-of-another',
     namespace: bravo,
-    labels: as('goquorum', 'node', 'bravo', 'bravo-validator', 'bravo-signer'),
+    labels: podLabels('goquorum', 'node', 'bravo', 'bravo-validator', 'bravo-signer'),
     allowed: ['peer', 'peerOfCharlie'],
   },
   {
     name: 'tessera-of-another',
     namespace: bravo,
-    labels: as('tessera', 'tessera', 'bravo', 'bravo-tessera'),
+    labels: podLabels('tessera', 'tessera', 'bravo', 'bravo-tessera'),
     allowed: ['tesseraPeer'],
   },
   {
     name: 'database-of-another',
     namespace: bravo,
-    labels: as('postgres', 'postgres', 'bravo', 'bravo-signer'),
+    labels: podLabels('postgres', 'postgres', 'bravo', 'bravo-signer'),
     allowed: [],
   },
   {
     // The token is already initialized, so the Job's access to the API server has been revoked.
     name: 'token-job',
     namespace: alpha,
-    labels: as('hsm-signer', 'signer-token', 'alpha', 'alpha-signer'),
+    labels: podLabels('hsm-signer', 'signer-token', 'alpha', 'alpha-signer'),
     allowed: [],
   },
   {
@@ -108,7 +108,7 @@ const probers: Prober[] = [
   },
 ];
 
-describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file is named)', () => {
+describe.skipIf(!runsSlowScenarios())('network reachability (QUORUM_NIGHTLY=1, or its file is named)', () => {
   let cluster: Cluster;
   let image: string;
   /** Hosts outside the cluster. Only available with a local cluster. */
@@ -117,21 +117,21 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
   const podAddress = async (ns: string, ...selection: string[]) =>
     (await cluster.kubectl(['get', 'pod', '-n', ns, ...selection, '-o', 'jsonpath={..status.podIP}'])).stdout.trim();
 
-  const machineAddress = async () => {
+  const kubeNodeAddress = async () => {
     const path = 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}';
     return (await cluster.kubectl(['get', 'nodes', '-o', path])).stdout;
   };
 
   beforeAll(async () => {
     let images: Images;
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     image = imageOf(images, 'fixture-client');
     if (isLocal()) outside = await openOutside(cluster, [443, 8443, 30303]);
-    await applyManifests(cluster, [namespace(STRANGER_NAMESPACE)]);
+    await applyManifests(cluster, [namespace(UNAUTHORIZED_NAMESPACE)]);
     await onlyExample(cluster);
     // Clean up after an interrupted earlier run.
     await remote.leave(cluster);
-    await remote.leaveWithManager(cluster);
+    await remote.leaveWithTessera(cluster);
   });
 
   afterAll(() => outside?.close());
@@ -154,10 +154,10 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
       geth: `${node}:8545`,
       operatorMetrics: `${operator.split(' ')[0]}:9402`,
       api: 'kubernetes.default.svc.cluster.local.:443',
-      kubelet: `${await machineAddress()}:10250`,
-      ...(outside && { outside: `${OUTSIDE.anybody}:30303`, web: `${OUTSIDE.anybody}:443` }),
+      kubelet: `${await kubeNodeAddress()}:10250`,
+      ...(outside && { outside: `${OUTSIDE.unrelated}:30303`, web: `${OUTSIDE.unrelated}:443` }),
     };
-    expect(await probeAll(cluster, image, probers, targets)).toEqual(expectedAnswers(probers, targets));
+    expect(await probeAll(cluster, image, probers, targets)).toEqual(expectedResults(probers, targets));
   });
 
   test.skipIf(!isLocal())('a host outside a local cluster cannot reach a node, Tessera or a database', async () => {
@@ -178,49 +178,49 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
   test.skipIf(!isLocal())(
     "only a remote member's address range reaches an exposed node, and the node reaches only the member's enode",
     async () => {
-      const exposed = await remote.join(cluster, await machineAddress());
+      const exposed = await remote.join(cluster, await kubeNodeAddress());
       try {
         expect(exposed.enode).toMatch(new RegExp(`@${exposed.host}:${exposed.port}\\?discport=0$`));
         const refused = { connected: false, error: 'timeout' };
         const hidden = await podAddress(charlie, 'charlie-validator-0');
         expect(await outside!.reach(OUTSIDE.member, exposed.host, exposed.port, 10_000)).toEqual({ connected: true });
-        expect(await outside!.reach(OUTSIDE.anybody, exposed.host, exposed.port)).toEqual(refused);
+        expect(await outside!.reach(OUTSIDE.unrelated, exposed.host, exposed.port)).toEqual(refused);
         expect(await outside!.reach(OUTSIDE.member, hidden, 30303)).toEqual(refused);
-        const door = await podAddress(charlie, `${exposed.node}-0`);
-        expect(await outside!.reach(OUTSIDE.member, door, 8443)).toEqual(refused);
+        const gateway = await podAddress(charlie, `${exposed.node}-0`);
+        expect(await outside!.reach(OUTSIDE.member, gateway, 8443)).toEqual(refused);
 
         // An unexposed Tessera accepts no outside connection, even from a remote member.
-        const manager = await podAddress(alpha, 'alpha-tessera-0');
+        const tesseraIp = await podAddress(alpha, 'alpha-tessera-0');
         for (const port of [9000, 9101]) {
-          expect(await outside!.reach(OUTSIDE.member, manager, port)).toEqual(refused);
+          expect(await outside!.reach(OUTSIDE.member, tesseraIp, port)).toEqual(refused);
         }
 
         const targets = {
           remote: `${OUTSIDE.member}:30303`,
           remoteWeb: `${OUTSIDE.member}:443`,
-          outside: `${OUTSIDE.anybody}:30303`,
+          outside: `${OUTSIDE.unrelated}:30303`,
           peer: `alpha-validator-p2p.${alpha}.svc.cluster.local.:30303`,
         };
-        const labels = as('goquorum', 'node', 'charlie', exposed.node);
+        const labels = podLabels('goquorum', 'node', 'charlie', exposed.node);
         const pods = [
           { name: 'exposed', namespace: charlie, labels, allowed: ['remote', 'peer'] },
           { name: 'fresh', namespace: charlie, allowed: [] },
         ];
-        expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedAnswers(pods, targets));
+        expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedResults(pods, targets));
 
         // The other two exposure types, LoadBalancer and Address, allow the same ranges.
         const reached = (from: string, { host, port }: remote.ExposedNode) =>
           expect.poll(() => outside!.reach(from, host, port), { timeout: 60_000, interval: 1_000 });
-        const balanced = await remote.balance(cluster);
+        const balanced = await remote.exposeByLoadBalancer(cluster);
         await reached(OUTSIDE.member, balanced).toEqual({ connected: true });
-        expect(await outside!.reach(OUTSIDE.anybody, balanced.host, balanced.port)).toEqual(refused);
-        const led = await remote.lead(cluster, exposed.host, 31999);
-        await reached(OUTSIDE.member, led).toEqual({ connected: true });
-        expect(await outside!.reach(OUTSIDE.anybody, led.host, led.port)).toEqual(refused);
+        expect(await outside!.reach(OUTSIDE.unrelated, balanced.host, balanced.port)).toEqual(refused);
+        const forwarded = await remote.exposeByAddress(cluster, exposed.host, 31999);
+        await reached(OUTSIDE.member, forwarded).toEqual({ connected: true });
+        expect(await outside!.reach(OUTSIDE.unrelated, forwarded.host, forwarded.port)).toEqual(refused);
         expect(await outside!.reach(OUTSIDE.member, balanced.host, balanced.port)).toMatchObject({ connected: false });
 
         await remote.hide(cluster);
-        await reached(OUTSIDE.member, led).toMatchObject({ connected: false });
+        await reached(OUTSIDE.member, forwarded).toMatchObject({ connected: false });
       } finally {
         await remote.leave(cluster);
       }
@@ -231,12 +231,12 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
   test.skipIf(!isLocal())(
     'only a remote member reaches an exposed Tessera, with mutual TLS, and Tessera reaches only that member',
     async () => {
-      const machine = await machineAddress();
+      const kubeNodeIp = await kubeNodeAddress();
       try {
-        const { port, certificate } = await remote.joinWithManager(cluster);
-        const [name, ca] = [remote.MANAGER_HOST, await organizationCa(cluster, 'alpha')];
+        const { port, certificate } = await remote.joinWithTessera(cluster);
+        const [name, ca] = [remote.TESSERA_HOST, await organizationCa(cluster, 'alpha')];
         const ask = (from: string, shown?: { readonly certificatePem: string; readonly keyPem: string }) =>
-          outside!.ask(from, machine, port, {
+          outside!.upcheck(from, kubeNodeIp, port, {
             name,
             ca,
             ...(shown && { cert: shown.certificatePem, key: shown.keyPem }),
@@ -247,35 +247,35 @@ describe.skipIf(!hasTime())('network reachability (QUORUM_NIGHTLY=1, or its file
         await waitReady(cluster, consoleOutput(), 420);
 
         const now = new Date();
-        const authority = await createAuthority({ commonName: 'echo', now, days: 1 });
+        const foreignCa = await createCa({ commonName: 'echo', now, days: 1 });
         const foreign = await issueCertificate({
           commonName: 'echo-tessera',
           usages: ['client'],
-          authority,
+          ca: foreignCa,
           now,
           days: 1,
         });
         const refusedByTls = { error: expect.stringMatching(/^(?!timeout)/) };
         expect(await ask(OUTSIDE.member)).toEqual(refusedByTls);
         expect(await ask(OUTSIDE.member, foreign)).toEqual(refusedByTls);
-        expect(await ask(OUTSIDE.anybody, certificate)).toEqual({ error: 'timeout' });
+        expect(await ask(OUTSIDE.unrelated, certificate)).toEqual({ error: 'timeout' });
         expect(await answer()).toEqual({ status: 200 });
         const pod = await podAddress(alpha, 'alpha-tessera-0');
         expect(await outside!.reach(OUTSIDE.member, pod, 9101)).toEqual({ connected: false, error: 'timeout' });
 
         const targets = {
-          remoteTessera: `${OUTSIDE.member}:${remote.REMOTE_MANAGER_PORT}`,
+          remoteTessera: `${OUTSIDE.member}:${remote.REMOTE_TESSERA_PORT}`,
           remoteWeb: `${OUTSIDE.member}:443`,
-          outside: `${OUTSIDE.anybody}:${remote.REMOTE_MANAGER_PORT}`,
+          outside: `${OUTSIDE.unrelated}:${remote.REMOTE_TESSERA_PORT}`,
         };
-        const labels = as('tessera', 'tessera', 'alpha', 'alpha-tessera');
+        const labels = podLabels('tessera', 'tessera', 'alpha', 'alpha-tessera');
         const pods = [
           { name: 'exposed-tessera', namespace: alpha, labels, allowed: ['remoteTessera'] },
           { name: 'fresh', namespace: alpha, allowed: [] },
         ];
-        expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedAnswers(pods, targets));
+        expect(await probeAll(cluster, image, pods, targets)).toEqual(expectedResults(pods, targets));
       } finally {
-        await remote.leaveWithManager(cluster);
+        await remote.leaveWithTessera(cluster);
         await waitReady(cluster, consoleOutput(), 420);
       }
     },

@@ -14,12 +14,12 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import { ADMIN_SCOPE, type Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { searchPods } from '../src/scenario/canary.ts';
-import { startDoorLoad } from '../src/scenario/door-load.ts';
+import { startGatewayLoad } from '../src/scenario/door-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
-import { OWN_SIGNER, ownSigner } from '../src/scenario/own-signer.ts';
-import { hasCluster, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/own-signer.ts';
+import { hasCluster, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
-const NAME = OWN_SIGNER;
+const NAME = DEPLOYMENT_SIGNER;
 const namespace = organizationNamespace('alpha');
 
 describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
@@ -32,9 +32,9 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     (await kubectl('get', 'pods', '-l', `quorum-operator.io/signer=${NAME}`, '-o', 'name')).split('\n').filter(Boolean);
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     issuers = await onlyExample(cluster);
-    await applyManifests(cluster, [ownSigner]);
+    await applyManifests(cluster, [deploymentSigner]);
     await kubectl('wait', `hsmsigner/${NAME}`, '--for=condition=Ready', '--timeout=300s');
   });
 
@@ -78,12 +78,12 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
         const ready = await kubectl('get', 'endpointslices', '-l', `kubernetes.io/service-name=${signer}`, '-o', path);
         return ready.split(' ').filter((each) => each === 'true').length;
       };
-      const load = await startDoorLoad(cluster, images, issuers.get('alpha') as Issuer, signer);
+      const load = await startGatewayLoad(cluster, images, issuers.get('alpha') as Issuer, signer);
       const served = async () => {
-        await expect.poll(readyEndpoints, patience).toBe(2);
+        await expect.poll(readyEndpoints, pollOptions).toBe(2);
         const requests = async () => (await load.report())?.kept.requests ?? 0;
         const before = await requests();
-        await expect.poll(requests, patience).toBeGreaterThan(before + 10);
+        await expect.poll(requests, pollOptions).toBeGreaterThan(before + 10);
       };
       try {
         await served();
@@ -110,7 +110,7 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
       const { spec, status } = await hsmSigner();
       const hash = policiesHash(spec.policies);
       expect(status?.policies?.doors).toMatchObject([{ hash }, { hash }]);
-    }, patience);
+    }, pollOptions);
     expect(await uids()).toBe(running);
   }, 600_000);
 
@@ -120,7 +120,7 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     600_000,
   );
 
-  test.skipIf(!hasTime())(
+  test.skipIf(!runsSlowScenarios())(
     'an account is rotated after a PIN rotation (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const folder = mkdtempSync(join(tmpdir(), 'quorum-placement-'));
@@ -163,7 +163,7 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     300_000,
   );
 
-  const patience = { timeout: 300_000, interval: 2_000 };
+  const pollOptions = { timeout: 300_000, interval: 2_000 };
 
   async function secret(where: string, name: string, key: string): Promise<string> {
     const path = `jsonpath={.data.${key}}`;
@@ -185,15 +185,15 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
       sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [
         { user: 'alice', node: NAME, signer: NAME, count },
       ]);
-    await declared(names, 'declare');
+    await applyStep(names, 'declare');
     expect((await hsmSigner()).spec.policies[0]?.accounts).toEqual(expect.arrayContaining([from, to]));
-    await reached(names, 'verify');
+    await waitForStep(names, 'verify');
     await rolledOut();
     // The user's login lets a gateway test the new key.
     await send(1);
-    await reached(names, 'move');
-    await declared([...names, '--moved'], 'retire');
-    await vi.waitFor(async () => expect((await rotation(names)).complete).toBe(true), patience);
+    await waitForStep(names, 'move');
+    await applyStep([...names, '--moved'], 'retire');
+    await vi.waitFor(async () => expect((await rotation(names)).complete).toBe(true), pollOptions);
     await rolledOut();
     const [old, fresh] = (await hsmSigner()).status!.accounts!.slice(-2);
     expect(old).toMatchObject({ name: from, retired: true, publicKey: expect.stringMatching(/^0x04/) });
@@ -222,22 +222,22 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
   /** Waits until all pods use the current template and the old pods are gone. */
   async function rolledOut(): Promise<void> {
     await kubectl('rollout', 'status', `deployment/${NAME}`, '--timeout=240s');
-    await vi.waitFor(async () => expect(await pods()).toHaveLength(2), patience);
+    await vi.waitFor(async () => expect(await pods()).toHaveLength(2), pollOptions);
   }
 
-  const reached = (args: string[], id: string) =>
+  const waitForStep = (args: string[], id: string) =>
     vi.waitFor(async () => {
       const { steps } = await rotation(args);
       expect(steps.find(({ state }) => state === 'now')).toMatchObject({ id });
-    }, patience);
+    }, pollOptions);
 
   /**
    * Applies the step's change. Retries, because `--apply` changes nothing while the signer is not Ready, as just after
    * a rollout.
    */
-  const declared = (args: string[], id: string) =>
+  const applyStep = (args: string[], id: string) =>
     vi.waitFor(async () => {
       const { steps } = await rotation([...args, '--apply']);
       expect(steps.find((step) => step.id === id)).toMatchObject({ state: 'done' });
-    }, patience);
+    }, pollOptions);
 });

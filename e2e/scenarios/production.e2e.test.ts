@@ -16,19 +16,26 @@ import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operat
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { CLUSTER_REF, removeDatabaseBeside, startDatabaseBeside } from '../src/scenario/database-beside.ts';
+import { CLUSTER_REF, removeClusterStandIn, startClusterStandIn } from '../src/scenario/database-beside.ts';
 import { processesOf } from '../src/scenario/evidence.ts';
 import { SENSORS } from '../src/scenario/intrusion-sensors.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
-import { failingOf, failingRows, late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
+import {
+  type ExpectedRow,
+  failingOf,
+  failingRows,
+  lateRows,
+  liveReport,
+  unmetRows,
+} from '../src/scenario/live-checklist.ts';
 import { COLLECTORS, collectedFiles } from '../src/scenario/log-collector.ts';
 import { conditionOf } from '../src/scenario/managers.ts';
 import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
-import { MACHINES, SIGNERS_APART, TESSERA } from '../src/scenario/production.ts';
+import { DEPLOYMENT_SIGNERS, KUBE_NODES, TESSERA } from '../src/scenario/production.ts';
 import { followGuide, runStep } from '../src/scenario/production-guide.ts';
 import { openPlatform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
-import { moveWatchers, readyWatchers, type Watchers } from '../src/scenario/watchers.ts';
+import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/scenario/watchers.ts';
 
 const { GOQUORUM_BIN, QUORUM_NIGHTLY, QUORUM_E2E_CLUSTER, QUORUM_E2E_KEEP } = process.env;
 const possible =
@@ -36,7 +43,7 @@ const possible =
 const CLUSTER_NAME = QUORUM_E2E_CLUSTER ?? 'production';
 const podOf = (node: string, organization: string) => [`${node}-0`, '-n', organizationNamespace(organization)];
 /** Resources that have their own pods. */
-const WITH_PODS = ['alpha-member', ...ORGANIZATIONS.map((name) => `${name}-validator`), TESSERA, ...SIGNERS_APART];
+const WITH_PODS = ['alpha-member', ...ORGANIZATIONS.map((name) => `${name}-validator`), TESSERA, ...DEPLOYMENT_SIGNERS];
 
 describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_BIN, SoftHSM, root on Linux)', () => {
   let cluster: Cluster;
@@ -44,9 +51,9 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
   /** @param since Unix time of the fault in milliseconds. If given, the verdict must change within a minute. */
-  const becomes = async (wanted: readonly Wanted[], since?: number) => {
-    await expect.poll(async () => unmet(await report(), wanted), { timeout: 120_000, interval: 2_000 }).toEqual([]);
-    if (since !== undefined) expect(late(await report(), wanted, since)).toEqual([]);
+  const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
+    await expect.poll(async () => unmetRows(await report(), wanted), { timeout: 120_000, interval: 2_000 }).toEqual([]);
+    if (since !== undefined) expect(lateRows(await report(), wanted, since)).toEqual([]);
   };
   const remove = async () => {
     if (QUORUM_E2E_KEEP !== '1') await (await findCluster(CLUSTER_NAME))?.down();
@@ -66,7 +73,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     const there = WITH_PODS.map((name) => ({ id: 'host.hids', name, verdict: 'Pass' }) as const);
     const faults = async () => {
       const now = await report();
-      return { missing: unmet(now, there), failing: failingRows(failingOf(now)) };
+      return { missing: unmetRows(now, there), failing: failingRows(failingOf(now)) };
     };
     await expect.poll(faults, { timeout: 600_000, interval: 3_000 }).toEqual({ missing: [], failing: {} });
     await runStep(cluster, '9. Read the checklist');
@@ -75,12 +82,12 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   test("the collectors deliver the operator's and gateways' logs without gaps, even after being killed", async () => {
     const keys = await kubectl('get', 'hsmsigners', '-A', '-o', 'jsonpath={.items[*].status.service.publicKey}');
     const lastLines = async () => {
-      const doors = ORGANIZATIONS.map((name) => [...podOf(`${name}-validator`, name), '-c', 'door']);
-      const programs = [...doors, ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE]];
+      const gateways = ORGANIZATIONS.map((name) => [...podOf(`${name}-validator`, name), '-c', 'door']);
+      const programs = [...gateways, ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE]];
       return Promise.all(programs.map(async (one) => (await kubectl('logs', ...one, '--tail=1')).trim()));
     };
     const written = async () => {
-      const files = collectedFiles(cluster.name, MACHINES).filter((file) => existsSync(file));
+      const files = collectedFiles(cluster.name, KUBE_NODES).filter((file) => existsSync(file));
       const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')));
       return { files, text: texts.join('') };
     };
@@ -92,11 +99,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await expect.poll(missing, { timeout: 60_000, interval: 1_000 }).toEqual([]);
     };
     await arrive(await lastLines());
-    const killed = await readyWatchers(cluster, COLLECTORS);
-    expect(killed).toHaveLength(MACHINES);
+    const killed = await readyNodeAgents(cluster, COLLECTORS);
+    expect(killed).toHaveLength(KUBE_NODES);
     for (const pid of killed.flatMap(processesOf)) process.kill(Number(pid), 'SIGKILL');
-    const anew = async () => (await readyWatchers(cluster, COLLECTORS)).filter((id) => !killed.includes(id)).length;
-    await expect.poll(anew, { timeout: 180_000, interval: 1_000 }).toBe(MACHINES);
+    const anew = async () => (await readyNodeAgents(cluster, COLLECTORS)).filter((id) => !killed.includes(id)).length;
+    await expect.poll(anew, { timeout: 180_000, interval: 1_000 }).toBe(KUBE_NODES);
     await arrive(await lastLines());
 
     const { files } = await written();
@@ -116,49 +123,49 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     const there = ['-l', SENSORS.selector, '--field-selector', `spec.nodeName=${node}`];
     const pod = await kubectl('get', 'pods', ...place, ...there, '-o', 'jsonpath={.items[0].metadata.name}');
     const name = `e2e-${process.pid}.crt`;
-    const told = async () => {
+    const sensorLines = async () => {
       const lines = (await kubectl('logs', pod, ...place)).split('\n');
       return lines.filter((line) => line.endsWith(`: /host/var/lib/kubelet/pki/${name}`));
     };
-    const tells = (...kinds: RegExp[]) =>
+    const expectSensorLines = (...kinds: RegExp[]) =>
       expect
-        .poll(told, { timeout: 120_000, interval: 2_000 })
+        .poll(sensorLines, { timeout: 120_000, interval: 2_000 })
         .toEqual(kinds.map((kind) => expect.stringMatching(kind)));
     const file = join(kubelet, 'pki', name);
     try {
       await writeFile(file, 'new');
-      await tells(/^f\+/);
+      await expectSensorLines(/^f\+/);
       await appendFile(file, 'changed');
-      await tells(/^f\+/, /^f >/);
+      await expectSensorLines(/^f\+/, /^f >/);
     } finally {
       await rm(file, { force: true });
     }
   }, 260_000);
 
   describe('faults that need several Kubernetes nodes or Production settings', () => {
-    const machineOf = (...pod: string[]) => kubectl('get', 'pod', ...pod, '-o', 'jsonpath={.spec.nodeName}');
+    const kubeNodeOf = (...pod: string[]) => kubectl('get', 'pod', ...pod, '-o', 'jsonpath={.spec.nodeName}');
 
     /** Deletes the organizations' pods, except one, from a tainted Kubernetes node. */
-    const clear = async (machine: string, butFor: string) => {
+    const clear = async (kubeNode: string, except: string) => {
       for (const organization of ORGANIZATIONS) {
         const place = ['-n', organizationNamespace(organization)];
-        const there = ['--field-selector', `spec.nodeName=${machine}`, '-o', 'name'];
+        const there = ['--field-selector', `spec.nodeName=${kubeNode}`, '-o', 'name'];
         const pods = (await kubectl('get', 'pods', ...place, ...there)).trim().split('\n');
-        const others = pods.filter((name) => name !== '' && name !== `pod/${butFor}`);
+        const others = pods.filter((name) => name !== '' && name !== `pod/${except}`);
         if (others.length > 0) await kubectl('delete', ...others, ...place, '--timeout=120s');
       }
     };
 
     test('consortium.bft fails while two validators share a zone, and recovers afterwards', async () => {
-      const one = await machineOf(...podOf('alpha-validator', 'alpha'));
-      const other = await machineOf(...podOf('bravo-validator', 'bravo'));
+      const one = await kubeNodeOf(...podOf('alpha-validator', 'alpha'));
+      const other = await kubeNodeOf(...podOf('bravo-validator', 'bravo'));
       const zone = ['-o', 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}'];
       const label = (value: string) =>
         kubectl('label', 'node', other, `topology.kubernetes.io/zone=${value}`, '--overwrite');
       const own = await kubectl('get', 'node', other, ...zone);
       await label(await kubectl('get', 'node', one, ...zone));
       try {
-        await becomes(
+        await waitForChecklist(
           [
             {
               id: 'consortium.bft',
@@ -171,55 +178,55 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       } finally {
         await label(own);
       }
-      await becomes([{ id: 'consortium.bft', verdict: 'Pass' }]);
+      await waitForChecklist([{ id: 'consortium.bft', verdict: 'Pass' }]);
     }, 300_000);
 
     /** @param wanted expected results while no Kubernetes node runs the DaemonSet */
-    const leaveAndReturn = async (watchers: Watchers, wanted: readonly Wanted[]) => {
-      await moveWatchers(cluster, watchers, 'nowhere');
+    const expectWhileRemoved = async (agents: NodeAgents, wanted: readonly ExpectedRow[]) => {
+      await restrictNodeAgents(cluster, agents, 'nowhere');
       try {
-        await expect.poll(() => readyWatchers(cluster, watchers), { timeout: 120_000, interval: 1_000 }).toEqual([]);
-        await becomes(wanted, Date.now());
+        await expect.poll(() => readyNodeAgents(cluster, agents), { timeout: 120_000, interval: 1_000 }).toEqual([]);
+        await waitForChecklist(wanted, Date.now());
       } finally {
-        await moveWatchers(cluster, watchers, null);
+        await restrictNodeAgents(cluster, agents, null);
       }
     };
 
     test('host.hids fails while Kubernetes nodes have no sensor, and recovers afterwards', async () => {
       const reason = /^no .*sensor runs/;
-      await leaveAndReturn(SENSORS, [{ id: 'host.hids', verdict: 'Fail', reason }]);
-      await becomes([{ id: 'host.hids', verdict: 'Pass' }]);
+      await expectWhileRemoved(SENSORS, [{ id: 'host.hids', verdict: 'Fail', reason }]);
+      await waitForChecklist([{ id: 'host.hids', verdict: 'Pass' }]);
     }, 300_000);
 
     test('logs.centralized and tessera.logs fail while Kubernetes nodes have no collector, and recover afterwards', async () => {
       const reason = /^no .*collector runs/;
-      await leaveAndReturn(COLLECTORS, [
+      await expectWhileRemoved(COLLECTORS, [
         { id: 'logs.centralized', verdict: 'Fail', reason },
         { id: 'tessera.logs', verdict: 'Fail', reason },
       ]);
-      await becomes([
+      await waitForChecklist([
         // Log delivery cannot be observed, so it is attested.
         { id: 'logs.centralized', verdict: 'Attested' },
         { id: 'tessera.logs', verdict: 'Attested' },
       ]);
     }, 300_000);
 
-    const machineNames = async () =>
+    const kubeNodeNames = async () =>
       (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ');
-    const close = (machines: readonly string[]) => kubectl('taint', 'nodes', ...machines, 'e2e=closed:NoSchedule');
-    const open = async (machines: readonly string[]) => {
+    const taint = (kubeNodes: readonly string[]) => kubectl('taint', 'nodes', ...kubeNodes, 'e2e=closed:NoSchedule');
+    const untaint = async (kubeNodes: readonly string[]) => {
       // Removing the taint fails on a node that does not have it.
-      for (const name of machines) await kubectl('taint', 'nodes', name, 'e2e-').catch(() => undefined);
+      for (const name of kubeNodes) await kubectl('taint', 'nodes', name, 'e2e-').catch(() => undefined);
     };
 
     /**
      * Binds a pod directly, bypassing the anti-affinity that keeps an organization's components on separate Kubernetes
      * nodes.
      */
-    const bind = async (machine: string, pod: string, namespace: string) => {
+    const bind = async (kubeNode: string, pod: string, namespace: string) => {
       const path = ['-n', namespace, '--ignore-not-found', '-o', 'jsonpath={.status.phase}{.spec.nodeName}'];
       await expect.poll(() => kubectl('get', 'pod', pod, ...path), { timeout: 60_000, interval: 500 }).toBe('Pending');
-      const target = { apiVersion: 'v1', kind: 'Node', name: machine };
+      const target = { apiVersion: 'v1', kind: 'Node', name: kubeNode };
       const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name: pod, namespace }, target };
       const uri = `/api/v1/namespaces/${namespace}/pods/${pod}/binding`;
       await cluster.kubectl(['create', '--raw', uri, '-f', '-'], { input: JSON.stringify(binding) });
@@ -227,17 +234,17 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
     test('host.isolation fails while Tessera shares a Kubernetes node with geth, and recovers afterwards', async () => {
       const tessera = podOf(TESSERA, 'alpha');
-      const machine = await machineOf(...podOf('alpha-member', 'alpha'));
-      const machines = await machineNames();
+      const kubeNode = await kubeNodeOf(...podOf('alpha-member', 'alpha'));
+      const kubeNodes = await kubeNodeNames();
       const move = () => kubectl('delete', 'pod', ...tessera, '--timeout=120s');
-      await close(machines);
+      await taint(kubeNodes);
       try {
         // The Kubernetes node has capacity for only the member and Tessera.
-        await clear(machine, 'alpha-member-0');
+        await clear(kubeNode, 'alpha-member-0');
         await move();
-        await bind(machine, tessera[0]!, organizationNamespace('alpha'));
-        await open(machines.filter((name) => name !== machine));
-        await becomes(
+        await bind(kubeNode, tessera[0]!, organizationNamespace('alpha'));
+        await untaint(kubeNodes.filter((name) => name !== kubeNode));
+        await waitForChecklist(
           [
             {
               id: 'host.isolation',
@@ -249,17 +256,17 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
           Date.now(),
         );
       } finally {
-        await open(machines);
+        await untaint(kubeNodes);
         await move();
       }
       // The location of an external database cannot be observed, so it is attested.
-      await becomes([{ id: 'host.isolation', name: 'alpha-member', verdict: 'Attested' }]);
+      await waitForChecklist([{ id: 'host.isolation', name: 'alpha-member', verdict: 'Attested' }]);
     }, 400_000);
 
     test('Tessera reports PodUnschedulable instead of sharing a Kubernetes node with its CloudNativePG Cluster, and starts once another is free', async () => {
-      const manager = { name: TESSERA, namespace: organizationNamespace('alpha') };
+      const tesseraRef = { name: TESSERA, namespace: organizationNamespace('alpha') };
       const tessera = podOf(TESSERA, 'alpha');
-      const place = ['-n', manager.namespace];
+      const place = ['-n', tesseraRef.namespace];
       const use = (database: object) => {
         const patch = JSON.stringify({ spec: { database } });
         return kubectl('patch', 'tesseranode', TESSERA, ...place, '--type=merge', '-p', patch);
@@ -271,26 +278,26 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       const { postgres } = JSON.parse(await kubectl('get', 'tesseranode', TESSERA, ...place, '-o', 'json')).spec
         .database;
       // Tessera fits on its current Kubernetes node, so only the database's anti-affinity can keep it off.
-      const machine = await machineOf(...tessera);
-      const others = (await machineNames()).filter((name) => name !== machine);
+      const kubeNode = await kubeNodeOf(...tessera);
+      const others = (await kubeNodeNames()).filter((name) => name !== kubeNode);
       try {
-        await startDatabaseBeside(cluster, 'alpha', machine);
-        await close(others);
+        await startClusterStandIn(cluster, 'alpha', kubeNode);
+        await taint(others);
         await use({ postgres: null, clusterRef: CLUSTER_REF });
         await expect
-          .poll(() => conditionOf(cluster, manager, 'Ready'), { timeout: 180_000, interval: 1_000 })
+          .poll(() => conditionOf(cluster, tesseraRef, 'Ready'), { timeout: 180_000, interval: 1_000 })
           .toMatch(/^False PodUnschedulable: .*1 node\(s\) didn't match pod anti-affinity rules/);
-        await open(others);
+        await untaint(others);
         await ready();
-        expect(await machineOf(...tessera)).not.toBe(machine);
+        expect(await kubeNodeOf(...tessera)).not.toBe(kubeNode);
         // The operator queries the Tessera sidecar shortly after the pod becomes Ready.
         await expect
-          .poll(() => conditionOf(cluster, manager, 'DatabaseReachable'), { timeout: 30_000, interval: 500 })
+          .poll(() => conditionOf(cluster, tesseraRef, 'DatabaseReachable'), { timeout: 30_000, interval: 500 })
           .toMatch(/^True .* at payloads-rw\./);
       } finally {
-        await open(others);
+        await untaint(others);
         await use({ clusterRef: null, postgres });
-        await removeDatabaseBeside(cluster, 'alpha');
+        await removeClusterStandIn(cluster, 'alpha');
         await ready();
       }
     }, 900_000);
@@ -300,7 +307,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       const name = 'beside-its-manager';
       // The pod never starts, so any image will do.
       const containers = [{ name: 'postgres', image: 'registry.example/none:1', securityContext: restrictedContainer }];
-      const nodeSelector = { 'kubernetes.io/hostname': await machineOf(...podOf(TESSERA, 'alpha')) };
+      const nodeSelector = { 'kubernetes.io/hostname': await kubeNodeOf(...podOf(TESSERA, 'alpha')) };
       const why = () =>
         kubectl('get', 'pod', name, ...place, '-o', 'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}');
       try {
@@ -343,12 +350,15 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
           'setTimeout(() => {}, 600_000)',
         );
         const reason = /in place/;
-        await becomes([{ id: 'tessera.immutable-upgrades', name: TESSERA, verdict: 'Fail', reason }], Date.now());
+        await waitForChecklist(
+          [{ id: 'tessera.immutable-upgrades', name: TESSERA, verdict: 'Fail', reason }],
+          Date.now(),
+        );
       } finally {
         await endEmergency(cluster, emergency);
         await kubectl('delete', 'pod', ...pod, '--timeout=120s');
       }
-      await becomes([{ id: 'tessera.immutable-upgrades', name: TESSERA, verdict: 'Pass' }]);
+      await waitForChecklist([{ id: 'tessera.immutable-upgrades', name: TESSERA, verdict: 'Pass' }]);
     }, 300_000);
 
     test('user.key-backup, tessera.key-backup and logs.backup fail without a QuorumBackup, and recover with a new one', async () => {
@@ -357,7 +367,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await kubectl('delete', 'quorumbackup', 'nightly', ...place, '--timeout=60s');
       const reason = /no QuorumBackup/;
       try {
-        await becomes(
+        await waitForChecklist(
           [
             { id: 'user.key-backup', name: 'alpha', verdict: 'Fail', reason },
             { id: 'tessera.key-backup', name: TESSERA, verdict: 'Fail', reason },
@@ -372,7 +382,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         const annotations = { [REQUEST_ANNOTATION]: new Date().toISOString() };
         await applyManifests(cluster, [{ apiVersion, kind, metadata: { name, namespace, annotations }, spec }]);
       }
-      await becomes([
+      await waitForChecklist([
         { id: 'user.key-backup', name: 'alpha', verdict: 'Pass' },
         { id: 'tessera.key-backup', name: TESSERA, verdict: 'Pass' },
         { id: 'logs.backup', name: 'alpha-signer', verdict: 'Pass' },

@@ -7,8 +7,8 @@ import { canProvide } from '@quorum-operator/common/test/programs/tools.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import { kindObstacle } from '@quorum-operator/tools/cluster/kind.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
-import { askedProvider } from '@quorum-operator/tools/cluster/provider.ts';
-import { filesOf } from '@quorum-operator/tools/demo/commands.ts';
+import { requestedProvider } from '@quorum-operator/tools/cluster/provider.ts';
+import { workstationFiles } from '@quorum-operator/tools/demo/commands.ts';
 import { installedImages } from '@quorum-operator/tools/demo/install.ts';
 import { demoDirectory } from '@quorum-operator/tools/demo/workstation.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -17,7 +17,7 @@ import { expectMined, expectPageSends, pageCommands, shell, USER_PATH, withProxy
 
 const isNightly = process.env.QUORUM_NIGHTLY === '1';
 const hasKind = isNightly && (await kindObstacle()) === undefined && (await canProvide('kind', 'kubectl', 'helm'));
-const hasLocal = isNightly && localObstacle() === undefined && askedProvider() !== 'kind';
+const hasLocal = isNightly && localObstacle() === undefined && requestedProvider() !== 'kind';
 const options = { timeout: 600_000 };
 
 describe.skipIf(!hasLocal)('the quick start (QUORUM_NIGHTLY=1, root on Linux)', options, () => quickStart('local'));
@@ -26,7 +26,7 @@ describe.skipIf(!hasKind)('the quick start on kind (QUORUM_NIGHTLY=1, Docker)', 
 function quickStart(provider: 'local' | 'kind'): void {
   const NAME = `quick-start-${provider}`;
   const workstation = { directory: demoDirectory(NAME), kubeconfig: join(clusterDirectory(NAME), 'kubeconfig') };
-  const files = filesOf(workstation.directory);
+  const files = workstationFiles(workstation.directory);
   let printed: string;
 
   /** Runs the page's `npm run demo` command with the test's demo name. */

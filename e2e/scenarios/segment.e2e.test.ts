@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { applyExample, CONSORTIUM, organizationCa, waitReady } from '@quorum-operator/tools/demo/network.ts';
@@ -9,20 +9,20 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { confirmDeletion } from '../src/scenario/consent.ts';
-import { late, liveReport, unmet, type Wanted } from '../src/scenario/live-checklist.ts';
+import { type ExpectedRow, lateRows, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import {
   ALPHA,
   ALPHA_NAME,
-  alphaManager,
+  alphaTesseraNode,
   BRAVO,
   BRAVO_NAME,
-  bravoManager,
+  bravoTesseraNode,
   conditionOf,
-  type Manager,
   restartsOf,
   SEGMENT,
   startOf,
   statusOf,
+  type TesseraRef,
 } from '../src/scenario/managers.ts';
 import {
   closeDatabase,
@@ -34,27 +34,27 @@ import {
   startPayloadDatabase,
 } from '../src/scenario/payload-database.ts';
 import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { expectedAnswers, probeAll } from '../src/scenario/reach.ts';
+import { expectedResults, probeAll } from '../src/scenario/reach.ts';
 import { declareSegment, segmentProbers, segmentTargets } from '../src/scenario/segment.ts';
-import { hasTessera, hasTime, openStage } from '../src/scenario/stage.ts';
+import { hasTessera, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 import { guardVault, LOGIN, removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/scenario/vault.ts';
 
 /** Random per run, so that data in a reused cluster cannot satisfy an assertion. */
 const RUN = randomBytes(4).toString('hex');
 /** Has two pods, HSM-sealed keys and certificate authentication to its database. */
-const alpha: Manager = { name: ALPHA_NAME, namespace: ALPHA };
+const alpha: TesseraRef = { name: ALPHA_NAME, namespace: ALPHA };
 /** Has one pod in a separate namespace, a key in Vault and password authentication to its database. */
-const bravo: Manager = { name: BRAVO_NAME, namespace: SEGMENT };
+const bravo: TesseraRef = { name: BRAVO_NAME, namespace: SEGMENT };
 /** The example's Tesseras, with one pod each. */
-const others: readonly Manager[] = [
+const others: readonly TesseraRef[] = [
   { name: 'alpha-tessera', namespace: ALPHA },
   { name: 'bravo-tessera', namespace: BRAVO },
 ];
-const PATIENCE = { timeout: 150_000, interval: 1_000 };
+const POLL_OPTIONS = { timeout: 150_000, interval: 1_000 };
 
 // Takes many minutes. Always runs with the official Tessera, because no other test checks its messages for these
 // faults.
-describe.skipIf(!hasTime() && !hasTessera())(
+describe.skipIf(!runsSlowScenarios() && !hasTessera())(
   'Tessera faults, with one Tessera in a separate namespace (QUORUM_NIGHTLY=1, or its file is named)',
   () => {
     let cluster: Cluster;
@@ -75,7 +75,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await ready('tesseranodes', ALPHA, BRAVO, SEGMENT);
       await ready('quorumnodes', ALPHA, BRAVO);
     };
-    const patch = (kind: string, { name, namespace }: Manager, spec: object) =>
+    const patch = (kind: string, { name, namespace }: TesseraRef, spec: object) =>
       kubectl('patch', kind, name, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec }));
     const use = (member: string, namespace: string, tesseraRef: object) =>
       patch('quorumnode', { name: member, namespace }, { tesseraRef });
@@ -83,28 +83,28 @@ describe.skipIf(!hasTime() && !hasTessera())(
       applyManifests(cluster, [
         { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: SEGMENT }, stringData },
       ]);
-    const who = (organization: string, user: string) => {
+    const clientFor = (organization: string, user: string) => {
       const issuer = issuers.get(organization) as Issuer;
       return { cluster, images, issuer, user, node: `${organization}-member` };
     };
-    const [alice, bob] = [() => who('alpha', 'alice'), () => who('bravo', 'bob')];
+    const [alice, bob] = [() => clientFor('alpha', 'alice'), () => clientFor('bravo', 'bob')];
     const bravoKeys = async () => (await statusOf(cluster, bravo)).publicKeys ?? [];
     const send = async (text: string) => {
       sent.push(...(await sendPayloads(alice(), [`${RUN} ${text}`], await bravoKeys())));
     };
     /** Checks that `reader` can read every payload sent so far. */
-    const nothingIsLost = async (reader: ReturnType<typeof who>) => {
+    const expectAllPayloads = async (reader: ReturnType<typeof clientFor>) => {
       if (sent.length === 0) await send('after a failed test');
       const digests = sent.map(({ digest }) => digest);
       expect(await readPayloads(reader, digests)).toEqual(sent.map((payload) => payload.sent));
     };
     /** Waits until a condition matches the pattern. */
-    const told = (manager: Manager, type: string, words: RegExp) =>
-      expect.poll(() => conditionOf(cluster, manager, type), PATIENCE).toMatch(words);
+    const waitForCondition = (tessera: TesseraRef, type: string, conditionText: RegExp) =>
+      expect.poll(() => conditionOf(cluster, tessera, type), POLL_OPTIONS).toMatch(conditionText);
 
     beforeAll(async () => {
       let parts: Parts;
-      ({ cluster, images, parts } = await openStage());
+      ({ cluster, images, parts } = await openSharedCluster());
       const [driver] = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
       await cluster.loadImages([{ name: driver!.image, file: driver!.file }]);
       issuers = await applyExample(cluster);
@@ -117,7 +117,7 @@ describe.skipIf(!hasTime() && !hasTessera())(
       await secret(LOGIN_SECRET, { password });
       await waitReady(cluster, consoleOutput(), 420);
       declared = Date.now();
-      await applyManifests(cluster, [alphaManager(driver!.image), bravoManager(driver!.image, vault, SEGMENT)]);
+      await applyManifests(cluster, [alphaTesseraNode(driver!.image), bravoTesseraNode(driver!.image, vault, SEGMENT)]);
       await use('alpha-member', ALPHA, { name: ALPHA_NAME });
       await use('bravo-member', BRAVO, { name: BRAVO_NAME, namespace: SEGMENT });
       await allReady();
@@ -139,19 +139,20 @@ describe.skipIf(!hasTime() && !hasTessera())(
     });
 
     test('existing Tesseras restart one after the other to learn of new peers, and emit events', async () => {
-      const words = /configuration.*(No other|not Ready)/;
-      for (const one of others) await expect.poll(() => restartsOf(cluster, one, declared), PATIENCE).toMatch(words);
+      const conditionText = /configuration.*(No other|not Ready)/;
+      for (const one of others)
+        await expect.poll(() => restartsOf(cluster, one, declared), POLL_OPTIONS).toMatch(conditionText);
       await allReady();
       const starts = await Promise.all(others.map((one) => startOf(cluster, one)));
-      const [first, second] = starts.sort((a, b) => a.made - b.made);
-      expect(second?.made).toBeGreaterThanOrEqual(first!.ready);
+      const [first, second] = starts.sort((a, b) => a.created - b.created);
+      expect(second?.created).toBeGreaterThanOrEqual(first!.ready);
     });
 
     test('receives and decrypts a payload with a key out of a vault', async () => {
       const { keys } = await statusOf(cluster, bravo);
       expect(keys).toMatchObject([{ source: vault ? 'vault' : 'hsmSealed', current: true }]);
       await send('into the segment');
-      await nothingIsLost(bob());
+      await expectAllPayloads(bob());
     });
 
     test('exactly the allowed connections are made, the others time out', async () => {
@@ -159,35 +160,37 @@ describe.skipIf(!hasTime() && !hasTessera())(
       const targets = segmentTargets(status.podIP, vault !== undefined);
       const probers = segmentProbers(vault !== undefined);
       const answers = await probeAll(cluster, imageOf(images, 'fixture-client'), probers, targets);
-      expect(answers).toEqual(expectedAnswers(probers, targets));
+      expect(answers).toEqual(expectedResults(probers, targets));
     });
 
     test("tessera.vault-isolated fails within a minute of deleting the vault's NetworkPolicy, and recovers with it", async ({
       skip,
     }) => {
       if (vault === undefined) return skip('no vault');
-      const becomes = async (wanted: Wanted) => {
+      const waitForChecklist = async (wanted: ExpectedRow) => {
         const since = Date.now();
-        await expect.poll(async () => unmet(await liveReport(cluster, CONSORTIUM), [wanted]), PATIENCE).toEqual([]);
+        await expect
+          .poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), [wanted]), POLL_OPTIONS)
+          .toEqual([]);
         return since;
       };
       const reason = /port 8200$/;
       const open = await guardVault(cluster, SEGMENT);
       try {
-        await becomes({ id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Pass' });
+        await waitForChecklist({ id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Pass' });
         await open();
-        const fault: Wanted = { id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Fail', reason };
-        const since = await becomes(fault);
-        expect(late(await liveReport(cluster, CONSORTIUM), [fault], since)).toEqual([]);
+        const fault: ExpectedRow = { id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Fail', reason };
+        const since = await waitForChecklist(fault);
+        expect(lateRows(await liveReport(cluster, CONSORTIUM), [fault], since)).toEqual([]);
         await guardVault(cluster, SEGMENT);
-        await becomes({ id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Pass' });
+        await waitForChecklist({ id: 'tessera.vault-isolated', name: BRAVO_NAME, verdict: 'Pass' });
       } finally {
         await open();
       }
     }, 500_000);
 
     test('refuses two sources in one key entry, reports one key in two entries, and keeps serving', async () => {
-      const { keys } = alphaManager('').spec;
+      const { keys } = alphaTesseraNode('').spec;
       const twice = [{ ...keys[0], secretRef: { name: 'another' } }];
       await expect(patch('tesseranode', alpha, { keys: twice })).rejects.toThrow(/spec\.keys\[0\].*source/);
 
@@ -204,14 +207,18 @@ describe.skipIf(!hasTime() && !hasTessera())(
       };
       try {
         await patch('tesseranode', alpha, { keys: [...keys, { name: 'again', vault: { publicKey, hashicorp } }] });
-        await told(alpha, 'KeysAvailable', /^False KeyInvalid: .*spec\.keys.*\(hsmSealed\).* again \(vault\)/);
+        await waitForCondition(
+          alpha,
+          'KeysAvailable',
+          /^False KeyInvalid: .*spec\.keys.*\(hsmSealed\).* again \(vault\)/,
+        );
         expect(await conditionOf(cluster, alpha, 'KeysAvailable')).toContain(publicKey);
-        await nothingIsLost(alice());
+        await expectAllPayloads(alice());
       } finally {
         await patch('tesseranode', alpha, { keys });
         await kubectl('delete', 'secret', metadata.name, '-n', ALPHA);
       }
-      await told(alpha, 'KeysAvailable', /^True /);
+      await waitForCondition(alpha, 'KeysAvailable', /^True /);
       await allReady();
       expect(await restartsOf(cluster, alpha, since)).toBe('');
     });
@@ -230,22 +237,22 @@ describe.skipIf(!hasTime() && !hasTessera())(
       const sealed = JSON.parse(Buffer.from(text, 'base64').toString());
       try {
         await replace({ [file]: Buffer.from(JSON.stringify({ ...sealed, publicKey })).toString('base64') });
-        await told(alpha, 'KeysAvailable', /^False KeyInvalid: /);
-        const words = await conditionOf(cluster, alpha, 'KeysAvailable');
-        for (const word of [`Secret ${name}`, publicKey, key!.publicKey]) expect(words).toContain(word);
-        await nothingIsLost(alice());
+        await waitForCondition(alpha, 'KeysAvailable', /^False KeyInvalid: /);
+        const conditionText = await conditionOf(cluster, alpha, 'KeysAvailable');
+        for (const word of [`Secret ${name}`, publicKey, key!.publicKey]) expect(conditionText).toContain(word);
+        await expectAllPayloads(alice());
       } finally {
         await replace(before.data);
       }
-      await told(alpha, 'KeysAvailable', /^True /);
+      await waitForCondition(alpha, 'KeysAvailable', /^True /);
       await allReady();
     });
 
     test('reports an expired database certificate with its Secret, and restarts no pod', async () => {
       const [day, now] = [86_400_000, Date.now()];
-      const authority = await createAuthority({ commonName: 'somebody', now: new Date(now - 3 * day), days: 30 });
+      const ca = await createCa({ commonName: 'somebody', now: new Date(now - 3 * day), days: 30 });
       const subject = { commonName: databaseSpec.user, usages: ['client'] } as const;
-      const late = await issueCertificate({ ...subject, authority, now: new Date(now - 3 * day), days: 1 });
+      const late = await issueCertificate({ ...subject, ca, now: new Date(now - 3 * day), days: 1 });
       const data = { 'tls.crt': late.certificatePem, 'tls.key': late.keyPem };
       const metadata = { name: 'late', namespace: ALPHA };
       await applyManifests(cluster, [
@@ -255,13 +262,17 @@ describe.skipIf(!hasTime() && !hasTessera())(
         patch('tesseranode', alpha, { database: { postgres: { certificate: { secretRef } } } });
       try {
         await show({ name: 'late' });
-        await told(alpha, 'CertificatesValid', new RegExp(`^False CertificateExpired: .*Secret ${ALPHA}/late`));
-        await nothingIsLost(alice());
+        await waitForCondition(
+          alpha,
+          'CertificatesValid',
+          new RegExp(`^False CertificateExpired: .*Secret ${ALPHA}/late`),
+        );
+        await expectAllPayloads(alice());
       } finally {
         await show(null);
         await kubectl('delete', 'secret', 'late', '-n', ALPHA);
       }
-      await told(alpha, 'CertificatesValid', /^True /);
+      await waitForCondition(alpha, 'CertificatesValid', /^True /);
       await allReady();
       expect(await restartsOf(cluster, alpha, now)).toBe('');
     });
@@ -271,15 +282,15 @@ describe.skipIf(!hasTime() && !hasTessera())(
         await setDiskFull(cluster, true);
         // A starting pod tests writes at once. Running pods do so every ten minutes.
         await kubectl('delete', 'pod', `${ALPHA_NAME}-1`, '-n', ALPHA, '--wait=false');
-        await told(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*writes.*disk/);
-        await told(alpha, 'Ready', /^False DatabaseNotWritable: /);
+        await waitForCondition(alpha, 'DatabaseReachable', /^False DatabaseUnreachable: .*writes.*disk/);
+        await waitForCondition(alpha, 'Ready', /^False DatabaseNotWritable: /);
         const refusal = await refusedPayload(alice(), `${RUN} no room`, await bravoKeys());
         expect(refusal).toMatchObject({ reason: 'privacy_unavailable', retryable: true });
-        await nothingIsLost(alice());
+        await expectAllPayloads(alice());
       } finally {
         await setDiskFull(cluster, false);
       }
-      await told(alpha, 'DatabaseReachable', /^True /);
+      await waitForCondition(alpha, 'DatabaseReachable', /^True /);
       await allReady();
       await send('room again');
     });
@@ -291,16 +302,16 @@ describe.skipIf(!hasTime() && !hasTessera())(
       try {
         await secret(LOGIN, { ...vault.login, secretId: 'of nobody' });
         await kubectl('delete', 'pod', `${BRAVO_NAME}-0`, '-n', SEGMENT, '--timeout=120s');
-        await told(bravo, 'KeysAvailable', /^False KeysNotLoaded: .*invalid secret id/);
-        const words = await conditionOf(cluster, bravo, 'KeysAvailable');
+        await waitForCondition(bravo, 'KeysAvailable', /^False KeysNotLoaded: .*invalid secret id/);
+        const conditionText = await conditionOf(cluster, bravo, 'KeysAvailable');
         for (const word of ['vaulted', 'consortium/bravo/payloads', 'AppRole at managers', `Secret ${LOGIN}`])
-          expect(words).toContain(word);
+          expect(conditionText).toContain(word);
       } finally {
         await secret(LOGIN, vault.login);
       }
-      await told(bravo, 'KeysAvailable', /^True /);
+      await waitForCondition(bravo, 'KeysAvailable', /^True /);
       await allReady();
-      await nothingIsLost(bob());
+      await expectAllPayloads(bob());
     });
 
     test('Tessera is not Ready while its database refuses connections, and recovers without a restart', async () => {
@@ -311,37 +322,37 @@ describe.skipIf(!hasTime() && !hasTessera())(
       try {
         await closeDatabase(cluster, passwordSpec.name, true);
         await kubectl('wait', ...pod, '--for=condition=Ready=false', '--timeout=60s');
-        await told(bravo, 'DatabaseReachable', /^False /);
+        await waitForCondition(bravo, 'DatabaseReachable', /^False /);
       } finally {
         await closeDatabase(cluster, passwordSpec.name, false);
       }
       await kubectl('wait', ...pod, '--for=condition=Ready', '--timeout=60s');
       expect(await runs()).toBe(before);
       await allReady();
-      await nothingIsLost(bob());
+      await expectAllPayloads(bob());
     });
 
     test('reports a wrong database password while the running pod keeps serving and other Tesseras still restart', async () => {
       const since = Date.now();
-      const [other] = others as [Manager];
+      const [other] = others as [TesseraRef];
       try {
         await secret(LOGIN_SECRET, { password: 'of nobody' });
-        await told(bravo, 'DatabaseReachable', /^False .*password authentication failed for user "bravo"/);
+        await waitForCondition(bravo, 'DatabaseReachable', /^False .*password authentication failed for user "bravo"/);
         const renew = `quorum-operator.io/renew-certificates=${RUN}`;
         await kubectl('annotate', 'tesseranode', other.name, '-n', other.namespace, '--overwrite', renew);
         await send('to the pod that runs');
-        await nothingIsLost(bob());
-        await expect.poll(() => restartsOf(cluster, other, since), PATIENCE).toMatch(/certificate.*No other/);
+        await expectAllPayloads(bob());
+        await expect.poll(() => restartsOf(cluster, other, since), POLL_OPTIONS).toMatch(/certificate.*No other/);
       } finally {
         await secret(LOGIN_SECRET, { password });
       }
       await expect
-        .poll(() => restartsOf(cluster, bravo, since), PATIENCE)
+        .poll(() => restartsOf(cluster, bravo, since), POLL_OPTIONS)
         .toMatch(new RegExp(`password\\. .*${BRAVO_NAME}-1 `));
-      await told(bravo, 'DatabaseReachable', /^True /);
+      await waitForCondition(bravo, 'DatabaseReachable', /^True /);
       await allReady();
       await send('with the password of before');
-      await nothingIsLost(bob());
+      await expectAllPayloads(bob());
     });
   },
 );

@@ -6,13 +6,13 @@ import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { applyRestored, identityOf, volumesOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { head } from '../src/scenario/roll-out.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const NAMESPACE = organizationNamespace('alpha');
@@ -24,13 +24,13 @@ describe.skipIf(!possible)(
   () => {
     let cluster: Cluster;
     let driver: SnapshotDriver | undefined;
-    let place: BackupPlace | undefined;
+    let place: BackupVolume | undefined;
 
     beforeAll(async () => {
-      ({ cluster } = await openStage());
+      ({ cluster } = await openSharedCluster());
       await lightExample(cluster);
       driver = await SnapshotDriver.open(cluster, layout(cluster.name), consoleOutput().line);
-      place = await BackupPlace.open(cluster, 'alpha');
+      place = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
       await place?.close();
@@ -42,14 +42,14 @@ describe.skipIf(!possible)(
       const before = await identityOf(cluster, 'alpha');
       const reached = await head(cluster, 'alpha');
       const chainData = { nodeRef: { name: MEMBER }, method: 'VolumeSnapshot' };
-      const made = await place!.make('alpha-snapshot', 500, { chainData });
+      const made = await place!.create('alpha-snapshot', 500, { chainData });
       expect(made).toMatchObject({ verified: true });
       expect(made).not.toHaveProperty('untried');
       const opened = Number(/VolumeSnapshot[^)]*block (\d+)/.exec(made.contents.join())?.[1]);
       expect(opened).toBeGreaterThanOrEqual(reached);
       const { hash } = await block('alpha-validator', opened);
       const restored = join(place!.folder, 'restored');
-      const text = await place!.restore(await place!.bringOut('alpha-snapshot'), '--to', restored);
+      const text = await place!.restore(await place!.copyOut('alpha-snapshot'), '--to', restored);
       const snapshot = /VolumeSnapshot (\S+) in the cluster\./.exec(text)?.[1];
       expect(snapshot, text).toBeDefined();
 
@@ -83,12 +83,12 @@ describe.skipIf(!possible)(
       expect(Number(had)).toBeGreaterThanOrEqual(opened);
       expect((await block(MEMBER, opened)).hash).toBe(hash);
       expect(await identityOf(cluster, 'alpha')).toEqual(before);
-      const now = Number(await askGeth<string>(cluster, NAMESPACE, 'alpha-validator-0', 'eth_blockNumber'));
+      const now = Number(await callGeth<string>(cluster, NAMESPACE, 'alpha-validator-0', 'eth_blockNumber'));
       await expect.poll(() => head(cluster, 'alpha'), { timeout: 120_000, interval: 1_000 }).toBeGreaterThan(now);
     }, 1_500_000);
 
     const block = (node: string, number: number) =>
-      askGeth<{ hash: string }>(cluster, NAMESPACE, `${node}-0`, 'eth_getBlockByNumber', [
+      callGeth<{ hash: string }>(cluster, NAMESPACE, `${node}-0`, 'eth_getBlockByNumber', [
         `0x${number.toString(16)}`,
         false,
       ]);

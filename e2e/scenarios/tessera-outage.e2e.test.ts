@@ -2,15 +2,15 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { ALPHA, BRAVO, statusOf, thirdMember } from '../src/scenario/managers.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasTime, openStage } from '../src/scenario/stage.ts';
+import { openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const CHARLIE = organizationNamespace('charlie');
 
-describe.skipIf(!hasTime())('planned Tessera outages (QUORUM_NIGHTLY=1, or its file is named)', () => {
+describe.skipIf(!runsSlowScenarios())('planned Tessera outages (QUORUM_NIGHTLY=1, or its file is named)', () => {
   let cluster: Cluster;
   let alice: Parameters<typeof sendPayloads>[0];
 
@@ -36,7 +36,7 @@ describe.skipIf(!hasTime())('planned Tessera outages (QUORUM_NIGHTLY=1, or its f
   }
 
   beforeAll(async () => {
-    const stage = await openStage();
+    const stage = await openSharedCluster();
     cluster = stage.cluster;
     const issuer = (await onlyExample(cluster)).get('alpha')!;
     alice = { cluster, images: stage.images, issuer, user: 'alice', node: 'alpha-member' };
@@ -71,7 +71,9 @@ describe.skipIf(!hasTime())('planned Tessera outages (QUORUM_NIGHTLY=1, or its f
       expect(Date.now()).toBeLessThan(deadline);
       await sendPayloads(alice, ['during the outage'], bravo);
     }
-    expect(await askGeth(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [forgotten!.digest])).toBe('0x');
+    expect(await callGeth(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [forgotten!.digest])).toBe(
+      '0x',
+    );
     await expectCleanStop('charlie-member', CHARLIE);
   }, 420_000);
 });

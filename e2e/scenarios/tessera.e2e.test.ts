@@ -10,23 +10,29 @@ import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { HandshakeCase } from '../fixtures/client/handshakes.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { askGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/consensus.ts';
 import { confirmDeletion } from '../src/scenario/consent.ts';
 import { findKeys, keysInMemory } from '../src/scenario/key-search.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { liveReport } from '../src/scenario/live-checklist.ts';
-import { type Caller, callsAs, secretTexts, shownToManager, upchecksDuring } from '../src/scenario/manager-calls.ts';
+import {
+  type Caller,
+  handshakeJob,
+  secretTexts,
+  tesseraClientSecret,
+  upchecksDuring,
+} from '../src/scenario/manager-calls.ts';
 import { readByTessera } from '../src/scenario/manager-files.ts';
 import {
   ALPHA,
   ALPHA_NAME,
-  alphaManager,
+  alphaTesseraNode,
   BRAVO,
   BRAVO_NAME,
-  bravoManager,
-  type Manager,
+  bravoTesseraNode,
   restartsOf,
   startOf,
+  type TesseraRef,
   thirdMember,
 } from '../src/scenario/managers.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
@@ -38,7 +44,7 @@ import {
   startPayloadDatabase,
 } from '../src/scenario/payload-database.ts';
 import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, hasTessera, hasTime, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasTessera, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 import { removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/scenario/vault.ts';
 
 const NAME = ALPHA_NAME;
@@ -90,7 +96,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   };
   const statusOf = async (name: string, namespace: string): Promise<TesseraStatus> =>
     JSON.parse(await kubectl('get', 'tesseranode', name, '-n', namespace, '-o', 'json')).status;
-  const who = (organization: string, user: string, node: string) => ({
+  const clientFor = (organization: string, user: string, node: string) => ({
     cluster,
     images,
     issuer: issuers.get(organization) as Issuer,
@@ -98,22 +104,22 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     node,
   });
   /** Reads a payload directly from charlie's geth, because charlie has no signer. */
-  const seenByCharlie = (digest: string) =>
-    askGeth<string>(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [digest]);
-  const alice = () => who('alpha', 'alice', 'alpha-member');
-  const bob = () => who('bravo', 'bob', 'bravo-member');
+  const readAtCharlie = (digest: string) =>
+    callGeth<string>(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [digest]);
+  const alice = () => clientFor('alpha', 'alice', 'alpha-member');
+  const bob = () => clientFor('bravo', 'bob', 'bravo-member');
   const bravoKey = async () => (await statusOf(BRAVO_NAME, BRAVO)).publicKeys[0] as string;
   const digests = () => sent.map(({ digest }) => digest);
   const payloads = () => sent.map((payload) => payload.sent);
   const send = async (what: string, recipient?: string) =>
     sent.push(...(await sendPayloads(alice(), [text(what)], [recipient ?? (await bravoKey())])));
   /** Checks that each reader can read every payload sent so far. */
-  const expectRead = (...readers: ReturnType<typeof who>[]) =>
+  const expectRead = (...readers: ReturnType<typeof clientFor>[]) =>
     Promise.all(readers.map(async (one) => expect(await readPayloads(one, digests()), one.node).toEqual(payloads())));
 
   beforeAll(async () => {
     let parts: Parts;
-    ({ cluster, images, parts } = await openStage());
+    ({ cluster, images, parts } = await openSharedCluster());
     official = parts.tessera.kind === 'official';
     const built = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
     const [driver] = built as [(typeof built)[number]];
@@ -129,8 +135,8 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     const metadata = { name: LOGIN_SECRET, namespace: BRAVO };
     await applyManifests(cluster, [
       { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password } },
-      alphaManager(driver.image),
-      bravoManager(driver.image, vault, BRAVO),
+      alphaTesseraNode(driver.image),
+      bravoTesseraNode(driver.image, vault, BRAVO),
       ...thirdMember(),
     ]);
     await patchMember('alpha-member', ALPHA, NAME);
@@ -160,14 +166,14 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     await removePayloadDatabase(cluster);
   });
 
-  const machines = async () => (await kubectl('get', 'nodes', '-o', 'name')).split('\n').filter(Boolean);
-  const uncordon = async () => kubectl('uncordon', ...(await machines()));
+  const kubeNodes = async () => (await kubectl('get', 'nodes', '-o', 'name')).split('\n').filter(Boolean);
+  const uncordon = async () => kubectl('uncordon', ...(await kubeNodes()));
 
   test('sends a payload between organizations through the signer, and stores it only encrypted', async () => {
     await send('from alpha to bravo');
     for (const { digest } of sent) expect(digest).toMatch(/^0x[0-9a-f]{128}$/);
     // The validator has no Tessera, so its gateway queries the member's.
-    await expectRead(alice(), bob(), who('alpha', 'alice', 'alpha-validator'));
+    await expectRead(alice(), bob(), clientFor('alpha', 'alice', 'alpha-validator'));
     const kept = await dumpPayloads(cluster);
     expect(kept).toContain((digests()[0] as string).slice(2));
     for (const form of ['utf8', 'hex', 'base64'] as const) {
@@ -180,7 +186,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     // A restarted peer is reported as unreachable until the next check.
     const both = new RegExp(`${NAME}.*${BRAVO_NAME}`);
     await expect.poll(peers, { timeout: 120_000, interval: 2_000 }).toMatch(both);
-    for (const digest of digests()) expect(await seenByCharlie(digest)).toBe('0x');
+    for (const digest of digests()) expect(await readAtCharlie(digest)).toBe('0x');
   });
 
   test('an organization reads the payloads it is a party to, and no others', async () => {
@@ -251,8 +257,8 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
 
   test("Q2T accepts only its own nodes' certificates, P2P only members', and ThirdParty has no port", async () => {
     const [own, foreign, manager] = await Promise.all([
-      secretTexts(cluster, await shownToManager(cluster, 'alpha-member', ALPHA), ALPHA),
-      secretTexts(cluster, await shownToManager(cluster, 'bravo-member', BRAVO), BRAVO),
+      secretTexts(cluster, await tesseraClientSecret(cluster, 'alpha-member', ALPHA), ALPHA),
+      secretTexts(cluster, await tesseraClientSecret(cluster, 'bravo-member', BRAVO), BRAVO),
       secretTexts(cluster, 'bravo-tessera-tls', BRAVO),
     ]);
     const host = `${NAME}.${ALPHA}.svc`;
@@ -267,7 +273,10 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       ]),
     );
     const job = (instance: string, component: Caller['component'], organization: string, cases: HandshakeCase[]) =>
-      callsAs(images, { instance, component, organization }, cases, { ...files, 'authorities.crt': own('ca.crt') });
+      handshakeJob(images, { instance, component, organization }, cases, {
+        ...files,
+        'authorities.crt': own('ca.crt'),
+      });
     const jobs = [
       job('alpha-member', 'node', 'alpha', [
         { name: 'own node', url: q2t, certificate: 'own' },
@@ -286,7 +295,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     const results = await runJobs(cluster, jobs, 180, BREAK_GLASS);
     await removeJobs(cluster, jobs);
     await endEmergency(cluster, emergency);
-    const [asNode, asManager] = results.map(({ log }) =>
+    const [asNode, asTessera] = results.map(({ log }) =>
       Object.fromEntries(jsonLines(log).map(({ name, status, error }) => [name, status ?? `refused: ${error}`])),
     );
     const refused = expect.stringMatching(/^refused: /);
@@ -297,17 +306,17 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       "another organization's Tessera": refused,
       'usual port of ThirdParty': refused,
     });
-    expect(asManager).toEqual({ member: 200, nobody: refused, 'usual port of ThirdParty': refused });
+    expect(asTessera).toEqual({ member: 200, nobody: refused, 'usual port of ThirdParty': refused });
     // NetworkPolicies block that port whether or not anything listens. The checklist's evidence from inside the pod
     // shows that nothing does.
-    const seenWithin = async () => {
+    const mtlsEvidence = async () => {
       const controls = (await liveReport(cluster, CONSORTIUM))?.controls ?? [];
       const rows = controls.find(({ id }) => id === 'tessera.mtls')?.scopes ?? [];
       const row = rows.find(({ name }) => name === NAME);
       return `${row?.verdict}: ${row?.evidence}`;
     };
     await expect
-      .poll(seenWithin, { timeout: 120_000, interval: 2_000 })
+      .poll(mtlsEvidence, { timeout: 120_000, interval: 2_000 })
       .toMatch(/^Pass: .*ThirdParty.*socket \/run\/third-party\//);
   });
 
@@ -393,7 +402,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
 
   test('refuses a transaction for an unavailable recipient as retryable, and delivers once it is back', async () => {
     const key = await bravoKey();
-    await kubectl('cordon', ...(await machines()));
+    await kubectl('cordon', ...(await kubeNodes()));
     await kubectl('delete', 'pod', `${BRAVO_NAME}-0`, '-n', BRAVO, '--timeout=120s');
     const refusal = await refusedPayload(alice(), text('nobody gets this'), [key]);
     expect(refusal).toMatchObject({ reason: 'recipient_unavailable', retryable: true });
@@ -425,11 +434,11 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
 
   // Restarts every Tessera, which takes minutes. Always runs with the official Tessera, because no other test shows
   // that it accepts a new URL.
-  test.skipIf(!hasTime() && !hasTessera())(
+  test.skipIf(!runsSlowScenarios() && !hasTessera())(
     'a URL change restarts all Tesseras one at a time while private transactions continue (QUORUM_NIGHTLY=1, or its file is named)',
     async () => {
       const { items } = JSON.parse(await kubectl('get', 'tesseranodes', '-A', '-o', 'json')) as {
-        items: { metadata: Manager }[];
+        items: { metadata: TesseraRef }[];
       };
       const starts = () => Promise.all(items.map(({ metadata }) => startOf(cluster, metadata)));
       // Pod timestamps are whole seconds.
@@ -437,7 +446,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       const spec = { exposure: { type: 'NodePort', address: 'tm.alpha.example' } };
       await kubectl('patch', 'tesseranode', NAME, '-n', ALPHA, '--type=merge', '-p', JSON.stringify({ spec }));
       // startOf throws while a pod is being replaced.
-      const areNew = async () => (await starts().catch(() => [])).filter(({ made }) => made >= since).length;
+      const areNew = async () => (await starts().catch(() => [])).filter(({ created }) => created >= since).length;
       while ((await areNew()) < items.length) {
         if (Date.now() > since + 600_000)
           throw new Error(`${await areNew()} of ${items.length} Tesseras have restarted`);
@@ -446,9 +455,9 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       }
       await kubectl('wait', 'tesseranodes', '--all', '-A', '--for=condition=Ready', '--timeout=300s');
       await ready();
-      const inOrder = (await starts()).sort((a, b) => a.made - b.made);
-      for (const [index, { made }] of inOrder.slice(1).entries())
-        expect(made).toBeGreaterThanOrEqual(inOrder[index]!.ready);
+      const inOrder = (await starts()).sort((a, b) => a.created - b.created);
+      for (const [index, { created }] of inOrder.slice(1).entries())
+        expect(created).toBeGreaterThanOrEqual(inOrder[index]!.ready);
       await expectRead(bob());
       // Peers now know its keys only under the new URL, so this payload must arrive there.
       const url = await kubectl('get', 'tesseranode', NAME, '-n', ALPHA, '-o', 'jsonpath={.status.url}');

@@ -10,13 +10,13 @@ import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment
 import { EXAMPLE, type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines } from '@quorum-operator/tools/demo/jobs.ts';
 import { applyExample, CLIENT_NAMESPACE, organizationCa } from '@quorum-operator/tools/demo/network.ts';
-import { ADMIN_SCOPE, createLoginKey, type Issuer, issuerOf } from '@quorum-operator/tools/demo/users.ts';
+import { ADMIN_SCOPE, createIssuer, createLoginKey, type Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { portForward, startRelay } from '../src/scenario/desk.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/stage.ts';
 
 const BACKEND = join(REPOSITORY, 'examples', 'unattended-backend');
 const SIGNER = ['alpha-signer', '-n', 'demo-alpha'];
@@ -55,7 +55,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an unatten
   };
 
   beforeAll(async () => {
-    ({ cluster, images } = await openStage());
+    ({ cluster, images } = await openSharedCluster());
     folder = await mkdtemp(join(tmpdir(), 'quorum-unattended-'));
     await removeNetworks(cluster);
     humans = (await applyExample(cluster, await smallNetwork())).get('alpha')!;
@@ -125,8 +125,8 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an unatten
       const [response] = await once(sent.end('{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}'), 'response');
       return response.resume().statusCode;
     };
-    const second = await issuerOf('demo', 'alpha', await createLoginKey());
-    const third = await issuerOf('demo', 'alpha', await createLoginKey());
+    const second = await createIssuer('demo', 'alpha', await createLoginKey());
+    const third = await createIssuer('demo', 'alpha', await createLoginKey());
     const statuses = () => Promise.all([humans, second, third].map(status));
     const soon = { timeout: 180_000, interval: 500 };
     expect(await statuses()).toEqual([200, 401, 401]);

@@ -36,14 +36,14 @@ import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { pushImages } from '@quorum-operator/tools/images/push.ts';
 import type { Release } from '@quorum-operator/tools/release/release.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
 import { failingOf, failingRows, liveReport } from '../src/scenario/live-checklist.ts';
 import { ALPHA, BRAVO, statusOf } from '../src/scenario/managers.ts';
 import { readPayloads, sendPayloads } from '../src/scenario/private-payloads.ts';
 import {
   DNS,
   EXEMPT_NAMESPACES,
-  openUnfriendly,
+  openRestrictiveCluster,
   POOL,
   PULL_SECRET,
   pullSecrets,
@@ -124,7 +124,12 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
     });
     const pushed = await pushImages(fixtures, prefix, output.line, registry.env);
     images = new Map([client!, ...pushed].map((image) => [image.name, image]));
-    cluster = await openUnfriendly(CLUSTER_NAME, registry, { name: client!.image, file: client!.file }, output.line);
+    cluster = await openRestrictiveCluster(
+      CLUSTER_NAME,
+      registry,
+      { name: client!.image, file: client!.file },
+      output.line,
+    );
     await applyManifests(cluster, [namespace(OPERATOR_NAMESPACE)]);
     await applyManifests(cluster, await pullSecrets(registry, [OPERATOR_NAMESPACE]));
   }, 2_400_000);
@@ -184,9 +189,9 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
   }, 420_000);
 
   test('a backup passes its restore test', async () => {
-    const place = await BackupPlace.open(cluster, 'alpha');
+    const place = await BackupVolume.open(cluster, 'alpha');
     onTestFinished(() => place.close());
-    const { contents } = await place.make('alpha-backup', 300);
+    const { contents } = await place.create('alpha-backup', 300);
     const wanted = ['NodeKeys', 'TesseraKeys', 'TesseraDatabase', 'SignerToken', 'SignerDatabase', 'AuditLog'];
     expect(contents).toEqual(expect.arrayContaining(wanted));
   }, 360_000);

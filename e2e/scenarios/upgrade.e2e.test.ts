@@ -18,7 +18,7 @@ import { jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo
 import {
   applyExample,
   CLIENT_NAMESPACE,
-  doorUrl,
+  gatewayUrl,
   ORGANIZATIONS,
   organizationCa,
   waitReady,
@@ -30,18 +30,18 @@ import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
-import { BackupPlace } from '../src/scenario/backup-place.ts';
-import { askGeth, askGethAll } from '../src/scenario/consensus.ts';
+import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { callGeth, callGethBatch } from '../src/scenario/consensus.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { buildRelease, type Release } from '../src/scenario/release.ts';
-import { hasCluster, hasGoQuorum, isLocal, openStage } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
 const LOAD = { name: 'upgrade-load', namespace: CLIENT_NAMESPACE };
-const PATIENT = { timeout: 180_000, interval: 2_000 };
+const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };
 
 interface Transaction {
   readonly hash: string;
@@ -57,7 +57,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   let parts: Parts;
   let release: Release;
   let issuer: Issuer;
-  let place: BackupPlace | undefined;
+  let place: BackupVolume | undefined;
   let before: Awaited<ReturnType<typeof identities>>;
   let mined: Transaction[];
 
@@ -87,7 +87,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const { length } = await attempts();
     const latest = async (): Promise<Attempt[]> => (await attempts()).slice(length).slice(-10);
     const acknowledged = Array(10).fill({ hash: expect.any(String) });
-    await vi.waitFor(async () => expect(await latest()).toMatchObject(acknowledged), PATIENT);
+    await vi.waitFor(async () => expect(await latest()).toMatchObject(acknowledged), POLL_OPTIONS);
   }
 
   /** Unfinished pods that have one of the release's images. */
@@ -118,7 +118,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   async function startLoad(): Promise<void> {
     const password = (await enrolUsers(cluster, images, issuer, MEMBER, [USER])).get(USER)!;
     const env = {
-      URL: doorUrl('alpha', SIGNER),
+      URL: gatewayUrl('alpha', SIGNER),
       TOKEN_FILE: '/run/client/token',
       PASSWORD_FILE: '/run/client/password',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
@@ -130,7 +130,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   }
 
   beforeAll(async () => {
-    const stage = await openStage();
+    const stage = await openSharedCluster();
     ({ images, parts } = stage);
     await removeNetworks(stage.cluster);
     release = await buildRelease(REPOSITORY);
@@ -156,7 +156,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     expect(await podsOfRelease()).not.toEqual([]);
     // The volumes were created by Debian's Postgres, which sorts text differently from the official image.
     await installOperator(cluster, images, { ...parts, postgres: { kind: 'stand-in', cause: 'existing volumes' } });
-    await expect.poll(podsOfRelease, { ...PATIENT, timeout: 1_500_000 }).toEqual([]);
+    await expect.poll(podsOfRelease, { ...POLL_OPTIONS, timeout: 1_500_000 }).toEqual([]);
     await waitReady(cluster, output, 600);
   }, 2_400_000);
 
@@ -176,27 +176,27 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const acknowledged = all.filter(({ hash }) => hash !== undefined);
     output.line(`${acknowledged.length} of ${all.length} transactions were acknowledged`);
     const unmined = async (): Promise<Attempt[]> => {
-      const head = Number(await askGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));
+      const head = Number(await callGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));
       mined = [];
       for (let first = 0; first <= head; first += 50) {
         const calls = Array.from({ length: Math.min(50, head - first + 1) }, (_, offset) => ({
           method: 'eth_getBlockByNumber',
           params: [`0x${(first + offset).toString(16)}`, true],
         }));
-        const blocks = await askGethAll<{ transactions: Transaction[] }>(cluster, NAMESPACE, `${MEMBER}-0`, calls);
+        const blocks = await callGethBatch<{ transactions: Transaction[] }>(cluster, NAMESPACE, `${MEMBER}-0`, calls);
         mined.push(...blocks.flatMap(({ transactions }) => transactions).filter(({ input }) => input.length === 18));
       }
       return acknowledged.filter(({ hash, input }) => !mined.some((one) => one.hash === hash && one.input === input));
     };
-    await expect.poll(unmined, PATIENT).toEqual([]);
+    await expect.poll(unmined, POLL_OPTIONS).toEqual([]);
     expect(new Set(mined.map(({ input }) => input)).size).toBe(mined.length);
   });
 
   test('the audit log verifies across the upgrade and has an entry for every mined transaction', async () => {
-    place = await BackupPlace.open(cluster, 'alpha');
-    await place.make('upgraded', 300);
+    place = await BackupVolume.open(cluster, 'alpha');
+    await place.create('upgraded', 300);
     const restored = join(place.folder, 'restored');
-    await place.restore(await place.bringOut('upgraded'), '--to', restored);
+    await place.restore(await place.copyOut('upgraded'), '--to', restored);
     const file = join(restored, 'audit', `${SIGNER}.ndjson`);
     const { code, stdout, stderr } = await quorum(undefined, 'audit', 'verify', file, '--public-key', before.auditKey);
     expect(code, stdout + stderr).toBe(0);

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { type Grant, grantName, grantsOf, unusedOf, usesOf } from '../src/rbac/grants.ts';
 import { unexplainedRefusals } from '../src/rbac/refusals.ts';
 import { podFacts } from '../src/scenario/evidence.ts';
-import { isLocal, openStage } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster } from '../src/scenario/stage.ts';
 
 const ACCOUNT = { namespace: OPERATOR_NAMESPACE, name: 'quorum-operator' };
 const USER = `system:serviceaccount:${ACCOUNT.namespace}:${ACCOUNT.name}`;
@@ -82,7 +82,7 @@ describe.skipIf(!isLocal())("the operator's permissions, checked against the aud
   let organizations: Set<string>;
 
   beforeAll(async () => {
-    ({ cluster } = await openStage());
+    ({ cluster } = await openSharedCluster());
     entries = await readAuditLog(cluster.auditLog as string);
     grants = grantsOf((await render({ namespace: OPERATOR_NAMESPACE })) as never, ACCOUNT, ORGANIZATION_CLUSTER_ROLE);
     organizations = new Set(

@@ -10,7 +10,7 @@ import { quorumBackupController } from './controllers/backup/controller.ts';
 import { backupMetrics } from './controllers/backup/metrics.ts';
 import { checklistController } from './controllers/checklist/controller.ts';
 import { consortiumController } from './controllers/consortium/controller.ts';
-import { VotesElsewhere, validatorsController } from './controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes, validatorsController } from './controllers/consortium/validators/controller.ts';
 import { hsmSignerController } from './controllers/hsm-signer/controller.ts';
 import { issuersControllers } from './controllers/issuers/controller.ts';
 import { protectionController } from './controllers/protection/controller.ts';
@@ -19,7 +19,7 @@ import { recoveryController } from './controllers/quorum-node/recovery/controlle
 import { signerCheckController } from './controllers/signer-check/controller.ts';
 import { tesseraNodeController } from './controllers/tessera-node/controller.ts';
 import type { ControllerDeps } from './domain/deps.ts';
-import { DoorClient } from './domain/gateway-client/client.ts';
+import { GatewayClient } from './domain/gateway-client/client.ts';
 import { operatorCredentials } from './domain/gateway-client/credentials.ts';
 import { Informers } from './domain/informers.ts';
 import { resourceMetrics } from './domain/monitoring/resource-metrics.ts';
@@ -54,7 +54,7 @@ function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger)
     }),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: config.podName, log }),
     informers: new Informers(client, { log }),
-    doors: new DoorClient({ credentials }),
+    gateways: new GatewayClient({ credentials }),
   };
 }
 
@@ -104,7 +104,7 @@ async function main(): Promise<void> {
   const lock = new ConsortiumLock(client, config.namespace, deps.now);
   const removals = new RemovalLock();
   const paired = new PairedStops(deps);
-  const votes = new VotesElsewhere(deps, removals);
+  const votes = new RemoteValidatorVotes(deps, removals);
   const controllers = [
     consortiumController(deps, votes),
     validatorsController(deps, votes),

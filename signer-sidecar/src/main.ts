@@ -36,10 +36,10 @@ async function run(argv: string[]): Promise<void> {
     return (await import('./programs/hsm-check.ts')).runHsmWait(rest[0] ?? '', rest[1] ?? '{}');
   }
   if (subcommand === 'outsider') {
-    return (await import('./programs/outsider.ts')).runOutsider(process.env.OUTSIDER_TARGETS ?? '');
+    return (await import('./programs/outsider.ts')).runIngressProbe(process.env.OUTSIDER_TARGETS ?? '');
   }
   if (subcommand === 'backup-look') {
-    return (await import('./programs/backup-look.ts')).runLook(process.env.BACKUP_DESTINATION ?? '');
+    return (await import('./programs/backup-look.ts')).runDestinationCheck(process.env.BACKUP_DESTINATION ?? '');
   }
   const { values } = parseArgs({ args: rest, options: { config: { type: 'string' } } });
   const { config } = values;
@@ -47,9 +47,9 @@ async function run(argv: string[]): Promise<void> {
   switch (subcommand) {
     case 'door':
       (await import('./programs/heap.ts')).tuneHeap();
-      return (await import('./programs/door.ts')).runDoor(config);
+      return (await import('./programs/door.ts')).runGateway(config);
     case 'companion':
-      return (await import('./programs/companion.ts')).runCompanion(config);
+      return (await import('./programs/companion.ts')).runTesseraSidecar(config);
     case 'tessera-keys':
       return (await import('./programs/tessera-keys.ts')).runTesseraKeys(config);
     case 'log-export':

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { report, scope } from '../../test/checklist/testing.ts';
 import { renderBrief } from './brief.ts';
 import { checklistSummary } from './summary.ts';
-import { viewOf } from './view.ts';
+import { buildView } from './view.ts';
 
 const soon = new Date('2026-06-01T12:01:00Z');
 const late = new Date('2026-06-01T15:00:00Z');
@@ -25,7 +25,7 @@ test('prints one line per control, failures first, and each remedy once', () => 
     [failing(backup)],
     [failing(backup), failing({ name: 'alpha-validator', reason: 'a port is open', remedy: 'Delete the pod.' })],
   ]);
-  expect(renderBrief(viewOf(mixed, soon))).toMatchInlineSnapshot(`
+  expect(renderBrief(buildView(mixed, soon))).toMatchInlineSnapshot(`
     "Consortium demo: 1 control passes, 1 fails, 3 are not required in Development. Report written 60s ago.
 
     CONTROL  RESULT        OBJECTS  REMEDY  REASON
@@ -60,7 +60,7 @@ test.each([
       ),
     ),
   );
-  const lines = renderBrief(viewOf(broken, now)).trimEnd().split('\n');
+  const lines = renderBrief(buildView(broken, now)).trimEnd().split('\n');
   expect(lines).toHaveLength(90);
   const shown = lines.filter((line) => line.startsWith('host.')).length;
   const remedies = lines.filter((line) => line.startsWith('  ['));
@@ -73,10 +73,10 @@ test.each([
 });
 
 test('starts with a warning when the report is stale', () => {
-  expect(renderBrief(viewOf(report(), late))).toMatch(/^[^.\n]*\bstale\b.* 3h/);
+  expect(renderBrief(buildView(report(), late))).toMatch(/^[^.\n]*\bstale\b.* 3h/);
   expect(checklistSummary(report(), late)).toMatch(/; [^;]*\bstale$/);
 });
 
 test('reports that no control matches the selection', () => {
-  expect(renderBrief(viewOf(reportOf([[scope()]]), soon, { failing: true }))).toContain('No control');
+  expect(renderBrief(buildView(reportOf([[scope()]]), soon, { failing: true }))).toContain('No control');
 });

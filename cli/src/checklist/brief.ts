@@ -13,7 +13,7 @@ const REASON_WIDTH = 110;
 
 /** In display order. */
 const RESULTS = ['FAIL', 'not required', 'attested', 'pass', 'n/a'] as const;
-const WORDS = { Fail: 'FAIL', Attested: 'attested', Pass: 'pass', NotApplicable: 'n/a' } as const;
+const VERDICT_LABELS = { Fail: 'FAIL', Attested: 'attested', Pass: 'pass', NotApplicable: 'n/a' } as const;
 
 interface Line {
   readonly control: ControlView;
@@ -28,8 +28,8 @@ export function renderBrief(view: ChecklistView): string {
   if (view.controls.length === 0) return `${[...head, 'No control matches the selection.'].join('\n')}\n`;
   const all = view.controls.map(lineOf).toSorted((a, b) => RESULTS.indexOf(a.result) - RESULTS.indexOf(b.result));
   const room = MAX_LINES - head.length - FRAME_LINES;
-  const lines = all.slice(0, room - Math.min(MIN_REMEDIES, remediesOf(all).length));
-  const wanted = remediesOf(lines);
+  const lines = all.slice(0, room - Math.min(MIN_REMEDIES, rankRemedies(all).length));
+  const wanted = rankRemedies(lines);
   const kept = new Set(wanted.slice(0, room - lines.length));
   const remedies = [...new Set(lines.flatMap((line) => line.remedies))].filter((remedy) => kept.has(remedy));
   const omitted = [
@@ -65,11 +65,11 @@ function headOf(view: ChecklistView): string[] {
 function lineOf(control: ControlView): Line {
   const { verdict, relaxed } = control;
   const rows = control.rows.filter((row) => row.verdict === verdict && (relaxed || row.relaxed !== true));
-  return { control, result: relaxed ? 'not required' : WORDS[verdict], rows, remedies: remediesOfRows(rows) };
+  return { control, result: relaxed ? 'not required' : VERDICT_LABELS[verdict], rows, remedies: mergeRemedies(rows) };
 }
 
 /** Merges remedies that differ in one word, such as an organization's name: `subject {alpha, bravo}`. */
-function remediesOfRows(rows: readonly Row[]): string[] {
+function mergeRemedies(rows: readonly Row[]): string[] {
   const texts = rows.flatMap(({ verdict, remedy }) => (verdict === 'Fail' && remedy ? [oneLine(remedy)] : []));
   const groups: { words: string[]; at: number; variants: string[] }[] = [];
   for (const words of [...new Set(texts)].map((text) => text.split(/([\w-]+)/))) {
@@ -96,7 +96,7 @@ function soleDifference(one: readonly string[], other: readonly string[]): numbe
 }
 
 /** Lists remedies by priority: failures first, and each control's first remedy before any control's second. */
-function remediesOf(lines: readonly Line[]): string[] {
+function rankRemedies(lines: readonly Line[]): string[] {
   const ranked = lines
     .flatMap(({ result, remedies }) => remedies.map((text, index) => ({ text, index, rank: RESULTS.indexOf(result) })))
     .toSorted((a, b) => a.rank - b.rank || a.index - b.index);

@@ -4,15 +4,15 @@ import { computeAddress, SigningKey } from 'ethers';
 import { describe, expect, test } from 'vitest';
 import { report, scope, WRITTEN } from '../../test/checklist/testing.ts';
 import { renderHtml } from './html.ts';
-import { sha256, signed, unsigned, verifyPage } from './signature.ts';
+import { sha256, signedFooter, unsignedFooter, verifyPage } from './signature.ts';
 import { renderMarkdown, renderText } from './text.ts';
-import { holds, viewOf } from './view.ts';
+import { buildView, passes } from './view.ts';
 
 const soon = new Date('2026-06-01T12:01:00Z');
 
 describe('the checklist view', () => {
   test('fails a control that fails for any object, and counts all controls', () => {
-    const view = viewOf(report(), soon);
+    const view = buildView(report(), soon);
     expect(view.controls.map(({ id, verdict }) => [id, verdict])).toEqual([
       ['host.hardened', 'Pass'],
       ['tessera.keys', 'Fail'],
@@ -20,38 +20,38 @@ describe('the checklist view', () => {
       ['hsm.redundancy', 'NotApplicable'],
     ]);
     expect(view.summary).toEqual({ Pass: 1, Fail: 1, Attested: 1, NotApplicable: 1 });
-    expect(holds(view)).toBe(false);
+    expect(passes(view)).toBe(false);
   });
 
   test('selects by control, group or failure, and rejects an unknown control', () => {
-    expect(viewOf(report(), soon, { controls: ['tessera'] }).controls).toHaveLength(2);
-    expect(holds(viewOf(report(), soon, { controls: ['host.hardened'] }))).toBe(true);
-    const failing = viewOf(report(), soon, { failing: true });
+    expect(buildView(report(), soon, { controls: ['tessera'] }).controls).toHaveLength(2);
+    expect(passes(buildView(report(), soon, { controls: ['host.hardened'] }))).toBe(true);
+    const failing = buildView(report(), soon, { failing: true });
     expect(failing.controls.map(({ rows }) => rows.map(({ name }) => name))).toEqual([['alpha-tessera']]);
-    expect(() => viewOf(report(), soon, { controls: ['host.hard'] })).toThrow(/host\.hard\b.*host\.hardened/);
+    expect(() => buildView(report(), soon, { controls: ['host.hard'] })).toThrow(/host\.hard\b.*host\.hardened/);
   });
 
   test('turns a Pass into a Fail when its observation is too old', () => {
     const old = report();
     old.controls[0]!.scopes[0] = scope({ observedAt: '2026-06-01T11:57:59Z' });
-    const [control] = viewOf(old, soon).controls;
+    const [control] = buildView(old, soon).controls;
     expect(control).toMatchObject({ verdict: 'Fail' });
     expect(control!.rows[0]!.reason).toMatch(/\b2m old.*limit.* 2m$/);
   });
 
   test('treats a stale report as not passing', () => {
     const good = { ...report(), controls: report().controls.slice(0, 1) };
-    expect(holds(viewOf(good, new Date('2026-06-01T12:05:30Z')))).toBe(true);
-    const view = viewOf(good, new Date('2026-06-01T12:06:30Z'));
+    expect(passes(buildView(good, new Date('2026-06-01T12:05:30Z')))).toBe(true);
+    const view = buildView(good, new Date('2026-06-01T12:06:30Z'));
     expect(view.stale).toMatch(/\bstale\b.* 6m\b/);
-    expect(holds(view)).toBe(false);
+    expect(passes(view)).toBe(false);
     expect(renderText(view)).toContain(view.stale);
     expect(renderHtml(view)).toContain('class="alarm"');
   });
 });
 
 test('prints the object, age and remedy in the wide table', () => {
-  const text = renderText(viewOf(report(), soon));
+  const text = renderText(buildView(report(), soon));
   expect(text).toContain(`Consortium demo, ${WRITTEN}: 1 pass, 1 fail, 1 attested, 1 not applicable.`);
   expect(text).toMatch(/tessera\.keys +FAIL +TesseraNode demo-alpha\/alpha-tessera +30s/);
   expect(text).toMatch(/hsm\.redundancy +n\/a +QuorumNode \S+ +- +no signer/);
@@ -61,9 +61,9 @@ test('prints the object, age and remedy in the wide table', () => {
 test('marks relaxed failures in every format, and does not let them hide a real failure', () => {
   const relaxed = report();
   relaxed.controls[1]!.scopes[1]!.relaxed = true;
-  const view = viewOf(relaxed, soon);
+  const view = buildView(relaxed, soon);
   expect(view).toMatchObject({ relaxed: 1, summary: { Fail: 1 } });
-  expect(holds(view)).toBe(false);
+  expect(passes(view)).toBe(false);
   expect(renderText(view)).toMatch(/tessera\.keys +not required in Development +TesseraNode demo-alpha\/alpha-tessera/);
   expect(renderText(view)).toContain('1 fail (1 of them not required in Development)');
   expect(renderText(view)).not.toContain('Failures and remedies:');
@@ -71,12 +71,12 @@ test('marks relaxed failures in every format, and does not let them hide a real 
   expect(renderHtml(view)).toContain('Fail</span> <span class="soft">not required in Development</span>');
   expect(renderHtml(view)).not.toContain('class="fails"');
   relaxed.controls[1]!.scopes[0] = scope({ verdict: 'Fail', reason: 'keys are opened onto a disk' });
-  expect(viewOf(relaxed, soon)).toMatchObject({ relaxed: 0, summary: { Fail: 1 } });
-  expect(renderText(viewOf(relaxed, soon))).toContain('Failures and remedies:\n  tessera.keys');
+  expect(buildView(relaxed, soon)).toMatchObject({ relaxed: 0, summary: { Fail: 1 } });
+  expect(renderText(buildView(relaxed, soon))).toContain('Failures and remedies:\n  tessera.keys');
 });
 
 test('escapes report text in HTML and Markdown', () => {
-  const view = viewOf(report(), soon);
+  const view = buildView(report(), soon);
   expect(renderMarkdown(view)).toContain('the key lies in Secret \\<alpha-keys\\>; a "plain" one');
   const page = renderHtml(view);
   expect(page).toContain('the key lies in Secret &lt;alpha-keys&gt;; a &quot;plain&quot; one');
@@ -84,7 +84,7 @@ test('escapes report text in HTML and Markdown', () => {
 });
 
 test('renders a page without scripts or external resources, with dark and print styles', () => {
-  const page = renderHtml(viewOf(report(), soon)) + unsigned;
+  const page = renderHtml(buildView(report(), soon)) + unsignedFooter;
   expect(page).not.toMatch(/<script|\son\w+=|src=|<link|@import|url\(/i);
   expect(page).toContain("default-src 'none'");
   for (const part of ['prefers-color-scheme:dark', '@media print', '@page', '</main>', '</html>']) {
@@ -97,13 +97,13 @@ test('renders a page without scripts or external resources, with dark and print 
 });
 
 test('stacks table cells on narrow screens but not in print', () => {
-  const widths = renderHtml(viewOf(report(), soon)).match(/@media[^{]*width[^{]*/g);
+  const widths = renderHtml(buildView(report(), soon)).match(/@media[^{]*width[^{]*/g);
   expect(widths).toEqual([expect.stringMatching(/^@media screen and \(max-width:/)]);
 });
 
 describe('a signed page', () => {
   const key = new SigningKey(`0x${'77'.repeat(32)}`);
-  const page = renderHtml(viewOf(report(), soon));
+  const page = renderHtml(buildView(report(), soon));
   const statement: ReportStatement = {
     format: 1,
     sha256: sha256(page),
@@ -120,7 +120,7 @@ describe('a signed page', () => {
     },
   };
   const { r, s, v } = key.sign(reportDigest(statement));
-  const file = page + signed({ statement, signature: `${r}${s.slice(2)}${v.toString(16)}` });
+  const file = page + signedFooter({ statement, signature: `${r}${s.slice(2)}${v.toString(16)}` });
   const verify = (text: string | Buffer, keys = [key.publicKey]) => verifyPage(Buffer.from(text), keys);
 
   test('verifies offline with a hex or PEM key', () => {
@@ -154,7 +154,7 @@ describe('a signed page', () => {
   });
 
   test('fails verification without its signature', () => {
-    expect(verify(page + unsigned).faults).toEqual([expect.stringContaining('not signed')]);
+    expect(verify(page + unsignedFooter).faults).toEqual([expect.stringContaining('not signed')]);
     expect(verify('<html></html>').ok).toBe(false);
   });
 });

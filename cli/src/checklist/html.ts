@@ -14,8 +14,8 @@ const TITLES: Record<string, string> = {
   hsm: 'Signing with an HSM',
 };
 /** Symbols that distinguish verdicts without colour, for print and for colour-blind readers. */
-const SIGNS = { Pass: '✓', Fail: '✗', Attested: '✎', NotApplicable: '–' } as const;
-const WORDS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Not applicable' } as const;
+const VERDICT_SYMBOLS = { Pass: '✓', Fail: '✗', Attested: '✎', NotApplicable: '–' } as const;
+const VERDICT_LABELS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Not applicable' } as const;
 const NAMES = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 
 /**
@@ -44,7 +44,7 @@ ${view.stale === undefined ? '' : `<p class="alarm" role="alert">${escapeHtml(vi
     ? ''
     : `<p><strong>This report is partial.</strong> Selection: ${escapeHtml(view.selection)}.</p>\n`
 }<ul class="tiles">
-${NAMES.map((name) => `<li><b class="${name}">${view.summary[name]}</b>${SIGNS[name]} ${WORDS[name]}${name === 'Fail' && view.relaxed > 0 ? ` (${view.relaxed} ${RELAXED})` : ''}</li>`).join('\n')}
+${NAMES.map((name) => `<li><b class="${name}">${view.summary[name]}</b>${VERDICT_SYMBOLS[name]} ${VERDICT_LABELS[name]}${name === 'Fail' && view.relaxed > 0 ? ` (${view.relaxed} ${RELAXED})` : ''}</li>`).join('\n')}
 </ul>
 </header>
 <main>
@@ -82,7 +82,7 @@ ${rows.join('\n')}
 function section({ id, sentence, enforcedBy, verdict, relaxed, rows }: ControlView): string {
   return `<section class="control" id="${escapeHtml(id)}">
 <div>
-<h3><span class="id">${escapeHtml(id)}</span> ${word(verdict, relaxed)}</h3>
+<h3><span class="id">${escapeHtml(id)}</span> ${verdictLabel(verdict, relaxed)}</h3>
 <p>${escapeHtml(sentence)}</p>
 <p class="soft">Enforced by: ${escapeHtml(enforcedBy)}</p>
 </div>
@@ -100,14 +100,14 @@ function tableRow(row: Row): string {
   const limit = maxAgeSeconds === 0 ? '' : `<br><span class="soft">limit ${duration(maxAgeSeconds)}</span>`;
   const age =
     observedAt === undefined ? '–' : `<time datetime="${escapeHtml(observedAt)}">${ageOf(row)}</time>${limit}`;
-  return `<tr${verdict === 'Fail' && !relaxed ? ' class="fails"' : ''}><td>${escapeHtml(subject(row))}</td><td>${word(verdict, relaxed)}</td><td>${escapeHtml(reason)}${
+  return `<tr${verdict === 'Fail' && !relaxed ? ' class="fails"' : ''}><td>${escapeHtml(subject(row))}</td><td>${verdictLabel(verdict, relaxed)}</td><td>${escapeHtml(reason)}${
     evidence === '' ? '' : `<div class="evidence">${escapeHtml(evidence)}</div>`
   }${remedy === undefined ? '' : `<div class="remedy">Remedy: ${escapeHtml(remedy)}</div>`}</td><td>${age}</td></tr>`;
 }
 
-function word(verdict: keyof typeof WORDS, relaxed = false): string {
-  const lets = relaxed ? ` <span class="soft">${RELAXED}</span>` : '';
-  return `<span class="verdict ${verdict}">${SIGNS[verdict]} ${WORDS[verdict]}</span>${lets}`;
+function verdictLabel(verdict: keyof typeof VERDICT_LABELS, relaxed = false): string {
+  const relaxedNote = relaxed ? ` <span class="soft">${RELAXED}</span>` : '';
+  return `<span class="verdict ${verdict}">${VERDICT_SYMBOLS[verdict]} ${VERDICT_LABELS[verdict]}</span>${relaxedNote}`;
 }
 
 function time(text: string): string {

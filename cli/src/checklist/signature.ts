@@ -11,13 +11,13 @@ export function sha256(text: string | Uint8Array): string {
 }
 
 /** Footer of an unsigned page. */
-export const unsigned = `${MARK}<p class="soft">This page is not signed.</p>\n</footer>\n</body>\n</html>\n`;
+export const unsignedFooter = `${MARK}<p class="soft">This page is not signed.</p>\n</footer>\n</body>\n</html>\n`;
 
 /**
  * Renders the footer of a signed page. The wording is part of the format: every version of `verify` renders it again
  * and compares the bytes.
  */
-export function signed(report: SignedReport): string {
+export function signedFooter(report: SignedReport): string {
   const { statement, signature } = report;
   const { signedBy, requestedBy } = statement;
   const rows: [string, string][] = [
@@ -66,11 +66,11 @@ export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedR
   });
   if (at < 0) return fault('the file is not a page written by kubectl quorum checklist');
   const end = bytes.subarray(at);
-  if (end.equals(Buffer.from(unsigned))) return fault('the page is not signed');
-  const report = parsed(end.toString('utf8'));
+  if (end.equals(Buffer.from(unsignedFooter))) return fault('the page is not signed');
+  const report = parseFooter(end.toString('utf8'));
   if (report === undefined) return fault('the signature was changed and cannot be parsed');
   // Render the footer again from the signed data, so that its visible text cannot be forged.
-  if (!end.equals(Buffer.from(safely(report)))) return fault('the signature section was changed', report);
+  if (!end.equals(Buffer.from(tryRenderFooter(report)))) return fault('the signature section was changed', report);
   const wrong = reportFault(report, sha256(bytes.subarray(0, at)));
   if (wrong !== undefined) return fault(wrong, report);
   const known = trusted.includes(report.statement.signedBy.publicKey.toLowerCase());
@@ -95,7 +95,7 @@ export function renderVerified({ ok, faults, signed: report, trustedKey }: Verif
   return `${lines.join('\n')}\n`;
 }
 
-function parsed(end: string): SignedReport | undefined {
+function parseFooter(end: string): SignedReport | undefined {
   const text = /<pre>(.*)<\/pre>\n<\/footer>/.exec(end)?.[1];
   if (text === undefined) return undefined;
   const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" };
@@ -109,9 +109,9 @@ function parsed(end: string): SignedReport | undefined {
 }
 
 /** Renders the footer, or an empty string if the statement has missing or mistyped fields. */
-function safely(report: SignedReport): string {
+function tryRenderFooter(report: SignedReport): string {
   try {
-    return signed(report);
+    return signedFooter(report);
   } catch {
     return '';
   }

@@ -1,6 +1,6 @@
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import { count, listed } from '../table.ts';
-import { type ChecklistView, viewOf } from './view.ts';
+import { buildView, type ChecklistView } from './view.ts';
 
 /** Controls by result. `relaxed` controls are not met, but environment Development does not require them; they are not in `faults`. */
 export interface Counts {
@@ -30,7 +30,7 @@ export function countsOf({ summary, relaxed }: ChecklistView): Counts {
 
 /** Summarizes the counts, failing controls and staleness in one line, without a line feed. */
 export function checklistSummary(report: ChecklistReport, now: Date = new Date()): string {
-  const view = viewOf(report, now);
+  const view = buildView(report, now);
   const faults = view.controls.filter(({ verdict, relaxed }) => verdict === 'Fail' && !relaxed).map(({ id }) => id);
   return [
     renderCounts(countsOf(view)),

@@ -1,7 +1,7 @@
 import { oneLine, table } from '../table.ts';
 import { type ChecklistView, duration, type Row, subject } from './view.ts';
 
-const WORD = { Pass: 'pass', Fail: 'FAIL', Attested: 'attested', NotApplicable: 'n/a' } as const;
+const VERDICT_LABELS = { Pass: 'pass', Fail: 'FAIL', Attested: 'attested', NotApplicable: 'n/a' } as const;
 /** Marks a control that is not met, and that environment Development does not require. */
 export const RELAXED = 'not required in Development';
 
@@ -16,7 +16,7 @@ export function renderText(view: ChecklistView): string {
       ['CONTROL', 'VERDICT', 'OBJECT', 'AGE', 'REASON'],
       ...rows.map(({ id, row }) => [
         id,
-        row.relaxed ? RELAXED : WORD[row.verdict],
+        row.relaxed ? RELAXED : VERDICT_LABELS[row.verdict],
         subject(row),
         ageOf(row),
         oneLine(row.reason, 100),
@@ -66,8 +66,8 @@ export function renderMarkdown(view: ChecklistView): string {
 
 function head({ consortium, generatedAt, summary, relaxed, selection }: ChecklistView): string {
   const { Pass, Fail, Attested, NotApplicable } = summary;
-  const asked = selection === undefined ? '' : ` Selection: ${selection}.`;
-  return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} not applicable.${asked}`;
+  const selectionNote = selection === undefined ? '' : ` Selection: ${selection}.`;
+  return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} not applicable.${selectionNote}`;
 }
 
 /** Formats the age of the observation at the time the report was written. */

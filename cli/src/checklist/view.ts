@@ -55,7 +55,7 @@ export interface Selection {
  * @param now used to detect a stale report
  * @throws Error for an unknown control
  */
-export function viewOf(
+export function buildView(
   report: ChecklistReport,
   now: Date,
   { controls = [], failing = false }: Selection = {},
@@ -86,7 +86,7 @@ export function viewOf(
 }
 
 /** Whether the report is current and no selected control fails. */
-export function holds({ stale, controls }: ChecklistView): boolean {
+export function passes({ stale, controls }: ChecklistView): boolean {
   return stale === undefined && controls.every(({ verdict }) => verdict !== 'Fail');
 }
 

@@ -26,10 +26,10 @@ const nameOf = (from: number, to: number) => `blocks-${padded(from)}-${padded(to
 export async function exportChain(
   source: Source,
   folder: ExportFolder,
-  options: { readonly to: number; readonly perFile: number; readonly tell: (words: string) => void },
+  options: { readonly to: number; readonly perFile: number; readonly log: (message: string) => void },
 ): Promise<void> {
-  const { to, perFile, tell } = options;
-  let { number, hash } = await reached(source, folder);
+  const { to, perFile, log } = options;
+  let { number, hash } = await resumePoint(source, folder);
   while (number < to) {
     // Files end at multiples of `perFile`, so a later export replaces at most the last file.
     const from = number + 1;
@@ -51,18 +51,18 @@ export async function exportChain(
         }
       }
     };
-    const told = () => ({ ...range, lastHash: tip });
-    await folder.write(`${name}.rlp`, write(), told);
-    await folder.write(`${name}.jsonl`, lines, told);
-    await mergeShort(folder, from, last);
+    const manifestFields = () => ({ ...range, lastHash: tip });
+    await folder.write(`${name}.rlp`, write(), manifestFields);
+    await folder.write(`${name}.jsonl`, lines, manifestFields);
+    await removeOrphanedFiles(folder, from, last);
     [number, hash] = [last, tip];
-    await folder.reached({ number, hash });
-    tell(`Exported ${number} of ${to} blocks`);
+    await folder.setHead({ number, hash });
+    log(`Exported ${number} of ${to} blocks`);
   }
 }
 
 /** Returns the last exported block, after checking that the node is on the same chain. */
-async function reached(source: Source, folder: ExportFolder): Promise<{ number: number; hash: string }> {
+async function resumePoint(source: Source, folder: ExportFolder): Promise<{ number: number; hash: string }> {
   const complete = folder.files.filter(
     ({ name, from, to }) => name.endsWith('.jsonl') && from !== undefined && has(folder, `${nameOf(from, to!)}.rlp`),
   );
@@ -83,7 +83,7 @@ async function reached(source: Source, folder: ExportFolder): Promise<{ number: 
 const has = (folder: ExportFolder, name: string) => folder.files.some((file) => file.name === name);
 
 /** Removes the file left by a run that was killed between writing the two files of a range. */
-async function mergeShort(folder: ExportFolder, from: number, to: number): Promise<void> {
+async function removeOrphanedFiles(folder: ExportFolder, from: number, to: number): Promise<void> {
   const stale = folder.files.filter((file) => file.from === from && file.to !== to);
   for (const { name } of stale) await folder.remove(name);
 }

@@ -32,7 +32,7 @@ describe('export from anvil', () => {
   const run = async (...args: string[]) => {
     const [log, error] = [vi.spyOn(console, 'log').mockReturnValue(), vi.spyOn(console, 'error').mockReturnValue()];
     try {
-      return { code: await exportCommand(args), out: log.mock.calls.join('\n'), words: error.mock.calls.join('\n') };
+      return { code: await exportCommand(args), out: log.mock.calls.join('\n'), stderr: error.mock.calls.join('\n') };
     } finally {
       log.mockRestore();
       error.mockRestore();
@@ -107,10 +107,10 @@ describe('export from anvil', () => {
   it('reports modified and missing files', async () => {
     appendFileSync(join(folder, 'accounts.jsonl'), ' ');
     rmSync(join(folder, 'blocks-0000000001-0000000004.rlp'));
-    const { code, words } = await run('verify', folder);
+    const { code, stderr } = await run('verify', folder);
     expect(code).toBe(1);
-    expect(words).toMatch(/accounts\.jsonl .*damaged.* \d+ bytes/);
-    expect(words).toMatch(/blocks-0000000001-0000000004\.rlp .*missing/);
+    expect(stderr).toMatch(/accounts\.jsonl .*damaged.* \d+ bytes/);
+    expect(stderr).toMatch(/blocks-0000000001-0000000004\.rlp .*missing/);
   });
 
   it('refuses another chain, a block beyond the head, and plain HTTP to a remote host', async () => {

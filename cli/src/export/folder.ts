@@ -95,21 +95,21 @@ export class ExportFolder {
       ...this.#files.filter((one) => one.name !== name),
       { name, bytes, sha256: hash.digest('hex'), ...more() },
     ].sort((a, b) => (a.name < b.name ? -1 : 1));
-    await this.#list();
+    await this.#writeManifest();
   }
 
   async remove(name: string): Promise<void> {
     await rm(join(this.path, name), { force: true });
     this.#files = this.#files.filter((one) => one.name !== name);
-    await this.#list();
+    await this.#writeManifest();
   }
 
-  async reached(head: Manifest['head']): Promise<void> {
+  async setHead(head: Manifest['head']): Promise<void> {
     this.#head = head;
-    await this.#list();
+    await this.#writeManifest();
   }
 
-  async #list(): Promise<void> {
+  async #writeManifest(): Promise<void> {
     const manifest: Manifest = { format: 'quorum-export/1', ...this.#chain, head: this.#head, files: this.#files };
     await replace(join(this.path, SUMS), this.#files.map(({ name, sha256 }) => `${sha256}  ${name}\n`).join(''));
     await replace(join(this.path, MANIFEST), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -4,7 +4,7 @@ import type { ExportFolder } from './folder.ts';
 import { RpcFailure, type Source } from './source.ts';
 
 /** Calls an optional method. Returns undefined on a JSON-RPC error. */
-async function offered<T>(source: Source, method: string, ...params: unknown[]): Promise<T | undefined> {
+async function optionalCall<T>(source: Source, method: string, ...params: unknown[]): Promise<T | undefined> {
   try {
     return await source.one<T>(method, ...params);
   } catch (error) {
@@ -19,8 +19,8 @@ async function offered<T>(source: Source, method: string, ...params: unknown[]):
  */
 export async function exportValidators(source: Source, folder: ExportFolder, head: number): Promise<void> {
   const at = `0x${head.toString(16)}`;
-  const current = await offered<string[]>(source, 'istanbul_getValidators', at);
-  const snapshot = await offered<object>(source, 'istanbul_getSnapshot', at);
+  const current = await optionalCall<string[]>(source, 'istanbul_getValidators', at);
+  const snapshot = await optionalCall<object>(source, 'istanbul_getSnapshot', at);
   const changes: { block: number; validators: string[] }[] = [];
   for await (const { block } of blockLines(folder)) {
     const validators = validatorsInExtraData('QBFT', block.extraData) ?? validatorsInExtraData('IBFT', block.extraData);
@@ -38,7 +38,7 @@ export async function exportValidators(source: Source, folder: ExportFolder, hea
  */
 export async function exportPermissions(source: Source, folder: ExportFolder, members: unknown): Promise<void> {
   const lists = ['orgList', 'nodeList', 'roleList', 'acctList'];
-  const found = await Promise.all(lists.map((list) => offered<unknown>(source, `quorumPermission_${list}`)));
+  const found = await Promise.all(lists.map((list) => optionalCall<unknown>(source, `quorumPermission_${list}`)));
   const contract = Object.fromEntries(lists.flatMap((list, index) => (found[index] ? [[list, found[index]]] : [])));
   const content = { members: members ?? null, contract: Object.keys(contract).length > 0 ? contract : null };
   await folder.write('permissions.json', [`${JSON.stringify(content, null, 2)}\n`]);

@@ -14,16 +14,16 @@ const VERSIONS: Readonly<Record<string, string>> = {
 };
 
 /** Byte offset and length of a line in the file. */
-type Place = readonly [position: number, length: number];
+type Span = readonly [position: number, length: number];
 
 /** Serves exported payloads to geth in place of Tessera, on a Unix socket that only the current user can access. */
-export async function openPayloadDoor(file: string): Promise<{ socket: string; close(): Promise<void> }> {
-  const places = await placesOf(file);
+export async function openPayloadServer(file: string): Promise<{ socket: string; close(): Promise<void> }> {
+  const spans = await indexPayloads(file);
   const lines = await open(file, 'r');
   const payloadOf = async (digest: string): Promise<string | undefined> => {
-    const place = places.get(digest);
-    if (place === undefined) return undefined;
-    const [position, length] = place;
+    const span = spans.get(digest);
+    if (span === undefined) return undefined;
+    const [position, length] = span;
     const { buffer } = await lines.read(Buffer.alloc(length), 0, length, position);
     return (JSON.parse(buffer.toString()) as PrivateLine).payload;
   };
@@ -51,14 +51,14 @@ export async function openPayloadDoor(file: string): Promise<{ socket: string; c
 }
 
 /** Indexes the lines that have a payload by digest. The payloads themselves may not fit in memory. */
-async function placesOf(file: string): Promise<Map<string, Place>> {
-  const places = new Map<string, Place>();
+async function indexPayloads(file: string): Promise<Map<string, Span>> {
+  const spans = new Map<string, Span>();
   let position = 0;
   for await (const line of createInterface({ input: createReadStream(file) })) {
     const length = Buffer.byteLength(line);
     const { digest, payload } = JSON.parse(line) as PrivateLine;
-    if (payload !== undefined) places.set(digest, [position, length]);
+    if (payload !== undefined) spans.set(digest, [position, length]);
     position += length + 1;
   }
-  return places;
+  return spans;
 }

@@ -40,7 +40,7 @@ export async function exportPrivate(
   let contract: string | undefined;
   const lines = async function* (): AsyncIterable<string> {
     for await (const line of blockLines(folder)) {
-      for (const entry of await privateOf(source, line, block)) {
+      for (const entry of await readPrivateTransactions(source, line, block)) {
         counts.found += 1;
         if (entry.payload !== undefined) counts.readable += 1;
         if (entry.contract && entry.contract.code !== '0x') contract = entry.contract.address;
@@ -54,7 +54,11 @@ export async function exportPrivate(
   return counts;
 }
 
-async function privateOf(source: Source, { block, receipts }: BlockLine, head: number): Promise<PrivateLine[]> {
+async function readPrivateTransactions(
+  source: Source,
+  { block, receipts }: BlockLine,
+  head: number,
+): Promise<PrivateLine[]> {
   const lines: PrivateLine[] = [];
   for (const [index, { hash, v, input }] of block.transactions.entries()) {
     if (!isPrivate(v)) continue;

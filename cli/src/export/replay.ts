@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { blockLines } from './accounts.ts';
 import { ExportFolder, readManifest } from './folder.ts';
-import { openPayloadDoor } from './payload-door.ts';
+import { openPayloadServer } from './payload-door.ts';
 import type { PrivateRoot } from './private.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 
@@ -13,7 +13,7 @@ interface ReplayOptions {
   readonly geth: string;
   /** geth's data directory. Blocks that it already contains are not executed again. */
   readonly datadir: string;
-  readonly tell: (words: string) => void;
+  readonly log: (message: string) => void;
 }
 
 /**
@@ -22,29 +22,30 @@ interface ReplayOptions {
  * @returns the file names; the private state is omitted if it is empty or was not exported
  * @throws Error when a state root differs from the exported node's
  */
-export async function replay(path: string, { geth, datadir, tell }: ReplayOptions): Promise<string[]> {
+export async function replay(path: string, { geth, datadir, log }: ReplayOptions): Promise<string[]> {
   const manifest = await readManifest(path);
   const folder = await ExportFolder.open(path, manifest);
   const block = manifest.head.number;
   if (block === 0) throw new Error(`${path} contains no blocks. Export at least one block before you replay`);
-  const secret = await privateRoot(folder, block);
-  const door = secret && (await openPayloadDoor(join(path, 'private.jsonl')));
-  const run = (...args: string[]) => linesOf(geth, ['--datadir', resolve(datadir), ...args], door?.socket ?? 'ignore');
+  const expectedPrivate = await privateRoot(folder, block);
+  const payloadServer = expectedPrivate && (await openPayloadServer(join(path, 'private.jsonl')));
+  const run = (...args: string[]) =>
+    runGeth(geth, ['--datadir', resolve(datadir), ...args], payloadServer?.socket ?? 'ignore');
   try {
     for await (const _ of run('init', join(path, 'genesis.json')));
-    tell(`Replaying blocks up to ${block}`);
+    log(`Replaying blocks up to ${block}`);
     const chain = folder.files.filter(({ name }) => name.endsWith('.rlp')).map(({ name }) => join(path, name));
     // In archive mode, geth records the preimage of each hashed storage slot.
     for await (const _ of run('--gcmode', 'archive', 'import', ...chain));
     const dumped = accountsOf(run('dump', '--iterative', String(block)));
     await folder.write(PUBLIC_STATE, stateLines({ block, root: await publicRoot(folder, block) }, dumped));
-    if (!secret?.root) return [PUBLIC_STATE];
+    if (!expectedPrivate?.root) return [PUBLIC_STATE];
     const offline = ['--nodiscover', '--maxpeers', '0', '--port', '0', '--ipcdisable'];
-    const hidden = accountsOf(run('--gcmode', 'archive', ...offline, '--exec', dumpScript(block), 'console'));
-    await folder.write(PRIVATE_STATE, stateLines({ block, root: secret.root }, hidden));
+    const privateAccounts = accountsOf(run('--gcmode', 'archive', ...offline, '--exec', dumpScript(block), 'console'));
+    await folder.write(PRIVATE_STATE, stateLines({ block, root: expectedPrivate.root }, privateAccounts));
     return [PUBLIC_STATE, PRIVATE_STATE];
   } finally {
-    await door?.close();
+    await payloadServer?.close();
   }
 }
 
@@ -81,21 +82,21 @@ const dumpScript = (block: number) => `
   for (var address in accounts) { accounts[address].address = address; console.log(JSON.stringify(accounts[address])); }`;
 
 /** Runs geth and yields its output lines. @throws Error with the tail of stderr when geth fails */
-async function* linesOf(geth: string, args: readonly string[], privateConfig: string): AsyncIterable<string> {
+async function* runGeth(geth: string, args: readonly string[], privateConfig: string): AsyncIterable<string> {
   const child = spawn(geth, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { PATH: process.env.PATH, HOME: process.env.HOME, PRIVATE_CONFIG: privateConfig },
   });
-  let complaint = '';
+  let stderrTail = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    complaint = (complaint + text).slice(-2000);
+    stderrTail = (stderrTail + text).slice(-2000);
   });
-  const ended = new Promise<number | null>((resolve, reject) => child.once('error', reject).once('close', resolve));
-  ended.catch(() => undefined);
+  const exited = new Promise<number | null>((resolve, reject) => child.once('error', reject).once('close', resolve));
+  exited.catch(() => undefined);
   try {
     yield* createInterface({ input: child.stdout });
-    const code = await ended;
-    if (code !== 0) throw new Error(`${geth} exited with code ${code}: ${complaint}`);
+    const code = await exited;
+    if (code !== 0) throw new Error(`${geth} exited with code ${code}: ${stderrTail}`);
   } finally {
     child.kill();
   }

@@ -32,21 +32,21 @@ interface Endpoint {
 
 /** JSON-RPC client for a node, through its gateway or directly on loopback. */
 export class Source {
-  readonly #door: Endpoint;
+  readonly #endpoint: Endpoint;
 
-  constructor(door: Endpoint) {
-    this.#door = door;
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
   }
 
   /** @throws RpcFailure */
   async one<T>(method: string, ...params: readonly unknown[]): Promise<T> {
-    const [answer] = await this.all<T>([{ method, params }]);
-    return answer as T;
+    const [result] = await this.all<T>([{ method, params }]);
+    return result as T;
   }
 
   /** Returns the results in call order. @throws RpcFailure for the first failed call */
   async all<T>(calls: readonly Call[]): Promise<T[]> {
-    const answers: T[] = [];
+    const results: T[] = [];
     for (let start = 0; start < calls.length; start += BATCH) {
       const batch = calls.slice(start, start + BATCH);
       const text = JSON.stringify(batch.map((call, id) => ({ jsonrpc: '2.0', id, ...call })));
@@ -58,10 +58,10 @@ export class Source {
       for (const [id, { method }] of batch.entries()) {
         const reply = replies.find((one) => one.id === id);
         if (reply?.error || !reply) throw new RpcFailure(method, reply?.error ?? { code: 0, message: 'no response' });
-        answers.push(reply.result as T);
+        results.push(reply.result as T);
       }
     }
-    return answers;
+    return results;
   }
 
   async #send(text: string): Promise<string> {
@@ -70,7 +70,7 @@ export class Source {
         const { status, body, retryAfter } = await this.#post(text);
         if (status === 200) return body;
         if (![429, 502, 503, 504].includes(status) || attempt === TRIES)
-          throw new Error(`${this.#door.url} returned HTTP ${status}: ${body.slice(0, 300)}`);
+          throw new Error(`${this.#endpoint.url} returned HTTP ${status}: ${body.slice(0, 300)}`);
         await sleep(Math.min(retryAfter ?? 2 ** attempt, 30) * 1000);
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code ?? '';
@@ -81,7 +81,7 @@ export class Source {
   }
 
   #post(text: string): Promise<{ status: number; body: string; retryAfter?: number | undefined }> {
-    const { url, agent, token } = this.#door;
+    const { url, agent, token } = this.#endpoint;
     const secure = url.startsWith('https:');
     const headers = {
       'content-type': 'application/json',

@@ -8,7 +8,7 @@ import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fix
 import { keccak256, toBeHex } from 'ethers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ExportFolder, verifyFolder } from './folder.ts';
-import { openPayloadDoor } from './payload-door.ts';
+import { openPayloadServer } from './payload-door.ts';
 import { replay } from './replay.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 
@@ -94,21 +94,22 @@ it('serves exported payloads by digest and returns 404 for others', async () => 
     'private.jsonl',
     lines.map((line) => `${JSON.stringify(line)}\n`),
   );
-  const door = await openPayloadDoor(join(path, 'private.jsonl'));
-  const ask = async (byte: string) => {
+  const payloadServer = await openPayloadServer(join(path, 'private.jsonl'));
+  const fetchPayload = async (byte: string) => {
     const key = encodeURIComponent(Buffer.from(byte.repeat(64), 'hex').toString('base64'));
     const answer = await new Promise<{ status: number | undefined; body: string }>((resolve, reject) => {
-      const asked = request({ socketPath: door.socket, path: `/transaction/${key}?isRaw=false` }, async (response) =>
-        resolve({ status: response.statusCode, body: await text(response) }),
+      const outgoing = request(
+        { socketPath: payloadServer.socket, path: `/transaction/${key}?isRaw=false` },
+        async (response) => resolve({ status: response.statusCode, body: await text(response) }),
       );
-      asked.once('error', reject).end();
+      outgoing.once('error', reject).end();
     });
     return answer.status === 200 ? (JSON.parse(answer.body) as { payload: string }).payload : answer.status;
   };
   try {
-    expect(await Promise.all(['bb', 'fb', 'aa', 'cc'].map(ask))).toEqual([404, 'YAE=', 'Ag==', 404]);
+    expect(await Promise.all(['bb', 'fb', 'aa', 'cc'].map(fetchPayload))).toEqual([404, 'YAE=', 'Ag==', 404]);
   } finally {
-    await door.close();
+    await payloadServer.close();
   }
 });
 
@@ -119,19 +120,19 @@ it('serves exported payloads by digest and returns 404 for others', async () => 
 function standIn(dumped: readonly DumpedAccount[]): string {
   const file = join(path, 'geth');
   const lines = [{ root }, { nonce: 0, balance: '0', key: '0x00' }, ...dumped].map((line) => JSON.stringify(line));
-  const says = `case "$PRIVATE_CONFIG $*" in "ignore "*" dump "*|/*" console") cat <<'END'\n${lines.join('\n')}\nEND\nesac`;
-  writeFileSync(file, `#!/bin/sh\n${says}\n`, { mode: 0o755 });
+  const script = `case "$PRIVATE_CONFIG $*" in "ignore "*" dump "*|/*" console") cat <<'END'\n${lines.join('\n')}\nEND\nesac`;
+  writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   return file;
 }
 
 it('replays the full public state of an export without payloads', async () => {
-  const options = { geth: standIn(accounts), datadir: join(path, 'data'), tell: () => undefined };
-  await folder.reached({ number: 0, hash: '0x00' });
+  const options = { geth: standIn(accounts), datadir: join(path, 'data'), log: () => undefined };
+  await folder.setHead({ number: 0, hash: '0x00' });
   await expect(replay(path, options)).rejects.toThrow('no blocks');
   const line = JSON.stringify({ block: { number: '0x5', stateRoot: root, transactions: [] }, receipts: [] });
   await folder.write('blocks-0000000001-0000000004.jsonl', ['not read: a chain is long'], () => ({ from: 1, to: 4 }));
   await folder.write('blocks-0000000005-0000000005.jsonl', [line], () => ({ from: 5, to: 5 }));
-  await folder.reached({ number: 5, hash: '0x05' });
+  await folder.setHead({ number: 5, hash: '0x05' });
   expect(await replay(path, options)).toEqual([PUBLIC_STATE]);
   const [head, ...written] = readFileSync(join(path, PUBLIC_STATE), 'utf8').trim().split('\n');
   expect(JSON.parse(head!)).toEqual({ block: 5, root });
@@ -143,12 +144,12 @@ it('replays the full public state of an export without payloads', async () => {
 });
 
 it('refuses to replay with outdated payloads or a missing geth', async () => {
-  const options = { geth: join(path, 'no-geth'), datadir: join(path, 'data'), tell: () => undefined };
-  await folder.reached({ number: 5, hash: '0x05' });
+  const options = { geth: join(path, 'no-geth'), datadir: join(path, 'data'), log: () => undefined };
+  await folder.setHead({ number: 5, hash: '0x05' });
   await folder.write('private.jsonl', []);
-  const tell = (block: number) => folder.write('private-root.json', [JSON.stringify({ block, root })]);
-  await tell(4);
+  const writeRoot = (block: number) => folder.write('private-root.json', [JSON.stringify({ block, root })]);
+  await writeRoot(4);
   await expect(replay(path, options)).rejects.toThrow(/\b5\b.*\b4\b.*--private/);
-  await tell(5);
+  await writeRoot(5);
   await expect(replay(path, options)).rejects.toThrow('ENOENT');
 });

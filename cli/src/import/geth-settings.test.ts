@@ -7,7 +7,7 @@ import { gethSettings } from './geth-settings.ts';
 interface Case {
   readonly flags?: string;
   readonly config?: JsonObject;
-  readonly ofValidator?: boolean;
+  readonly isValidator?: boolean;
   /** Timestamps of blocks 1, 2, ... */
   readonly times?: readonly number[];
   readonly limits?: readonly number[];
@@ -15,7 +15,7 @@ interface Case {
 
 const M = 1_000_000;
 
-function derive({ flags, config, ofValidator = true, times = [10, 15, 20], limits = [] }: Case) {
+function derive({ flags, config, isValidator = true, times = [10, 15, 20], limits = [] }: Case) {
   const { geth, findings } = gethSettings({
     effective: effectiveConfiguration(config ?? { istanbul: {} }),
     blocks: times.map((timestamp, index) => ({
@@ -26,7 +26,7 @@ function derive({ flags, config, ofValidator = true, times = [10, 15, 20], limit
       transactions: [],
     })),
     commandLine: flags === undefined ? undefined : parseCommandLine(`geth --mine ${flags}`),
-    ofValidator,
+    isValidator,
   });
   return { geth, kinds: (code: string) => findings.filter((one) => one.code === code).map(({ kind }) => kind) };
 }
@@ -43,7 +43,7 @@ test.each<[string, Case, number | undefined, string[]]>([
   ['the shortest gap', { times: [10, 22, 24, 27] }, 2, ['unseen']],
   ['blocks if the flag is a variable', { flags: '--istanbul.blockperiod $P', times: [1, 3] }, 2, ['unseen']],
   ['blocks if a config file is used', { flags: '--config a.toml', times: [1, 3] }, 2, ['unseen']],
-  ["blocks if the flags are a member's", { flags: '--istanbul.blockperiod 1', ofValidator: false }, 5, ['unseen']],
+  ["blocks if the flags are a member's", { flags: '--istanbul.blockperiod 1', isValidator: false }, 5, ['unseen']],
   ['blocks that are faster than the flag', { flags: '', times: [1, 2] }, 1, ['warning']],
   [
     'blocks before a transition',

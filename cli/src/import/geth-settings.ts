@@ -18,7 +18,7 @@ interface Sources {
   readonly blocks: readonly Block[];
   readonly commandLine: CommandLine | undefined;
   /** Whether the command line is a validator's. The miner flags of other nodes have no effect on blocks. */
-  readonly ofValidator: boolean;
+  readonly isValidator: boolean;
 }
 
 /** Defaults of GoQuorum 24.4.1. */
@@ -36,7 +36,7 @@ export function gethSettings(sources: Sources): Derived {
   };
 }
 
-function blockPeriod({ effective, blocks, commandLine, ofValidator }: Sources): Derived {
+function blockPeriod({ effective, blocks, commandLine, isValidator }: Sources): Derived {
   if (!effective.fromFlags.includes('blockPeriodSeconds')) return { geth: {}, findings: [] };
   const until = consensusChanges(effective.config).find((change) => change.blockperiodseconds)?.block ?? Infinity;
   const slowWhenEmpty = effective.consensus.some((step) => step.block < until && step.emptyBlockPeriodSeconds);
@@ -46,7 +46,7 @@ function blockPeriod({ effective, blocks, commandLine, ofValidator }: Sources): 
     return counts ? Math.max(1, timestamp - parent.timestamp) : [];
   });
   const recent = Math.min(...gaps.slice(1 - RECENT_BLOCKS));
-  const flag = ofValidator ? integerFlag(commandLine, 'istanbul.blockperiod', BLOCK_PERIOD) : undefined;
+  const flag = isValidator ? integerFlag(commandLine, 'istanbul.blockperiod', BLOCK_PERIOD) : undefined;
   const period = Math.min(flag === undefined ? Infinity : Math.max(1, Number(flag)), recent);
   const remedy = "Give a validator's command line as --command-line.";
   if (period === Infinity) {
@@ -75,9 +75,9 @@ function blockPeriod({ effective, blocks, commandLine, ofValidator }: Sources): 
   return { geth: { blockPeriodSeconds: period }, findings };
 }
 
-function requestTimeout({ effective, commandLine, ofValidator }: Sources): Derived {
+function requestTimeout({ effective, commandLine, isValidator }: Sources): Derived {
   if (!effective.fromFlags.includes('requestTimeoutSeconds')) return { geth: {}, findings: [] };
-  const ms = ofValidator ? integerFlag(commandLine, 'istanbul.requesttimeout', REQUEST_TIMEOUT_MS) : undefined;
+  const ms = isValidator ? integerFlag(commandLine, 'istanbul.requesttimeout', REQUEST_TIMEOUT_MS) : undefined;
   if (ms === undefined) {
     const message =
       "The genesis sets no request timeout and RPC does not show it; 10 seconds is assumed. Give a validator's command line as --command-line.";
@@ -88,7 +88,7 @@ function requestTimeout({ effective, commandLine, ofValidator }: Sources): Deriv
   return { geth: { requestTimeoutSeconds: seconds }, findings: seconds * 1000 === Number(ms) ? [] : [rounded] };
 }
 
-function gasLimits({ blocks, commandLine, ofValidator }: Sources): Derived {
+function gasLimits({ blocks, commandLine, isValidator }: Sources): Derived {
   const limits = blocks.slice(-RECENT_BLOCKS).map(({ gasLimit }) => BigInt(gasLimit));
   const [first = GAS_TARGET, last = GAS_TARGET] = [limits[0], limits.at(-1)];
   const steady = limits.every((limit) => limit === last);
@@ -98,7 +98,7 @@ function gasLimits({ blocks, commandLine, ofValidator }: Sources): Derived {
   });
   const target = integerFlag(commandLine, 'miner.gastarget', GAS_TARGET);
   const ceiling = integerFlag(commandLine, 'miner.gaslimit', GAS_CEILING);
-  if (ofValidator && target !== undefined && ceiling !== undefined) {
+  if (isValidator && target !== undefined && ceiling !== undefined) {
     // A target above both the ceiling and GoQuorum's minimum wins (CalcGasLimit in core/block_validator.go).
     const top = target > ceiling && target > GAS_TARGET ? target : ceiling;
     const contradicted = steady && limits.length > 1 && (last > top || (last < target && last < top));
@@ -108,9 +108,9 @@ function gasLimits({ blocks, commandLine, ofValidator }: Sources): Derived {
   }
   // With the defaults, the limit falls to 700M and rises to at most 800M under load.
   const defaults = last === GAS_TARGET || (!steady && last > GAS_TARGET && (last < first || last <= GAS_CEILING));
-  const seen = steady ? `is steady at ${last}` : `is drifting (${first} to ${last} in ${limits.length} blocks)`;
+  const trend = steady ? `is steady at ${last}` : `is drifting (${first} to ${last} in ${limits.length} blocks)`;
   const used = defaults ? "use GoQuorum's defaults, a target of 700M and a ceiling of 800M" : `fix it at ${last}`;
-  const message = `The block gas limit ${seen}, so the manifests ${used}. Give a validator's command line as --command-line.`;
+  const message = `The block gas limit ${trend}, so the manifests ${used}. Give a validator's command line as --command-line.`;
   return {
     geth: defaults ? range(GAS_TARGET, GAS_CEILING) : range(last, last),
     findings: [unseen('gas-limit', message)],

@@ -100,14 +100,16 @@ const TURNS = 4;
 export async function observe(endpoint: RpcEndpoint, withAccounts: boolean): Promise<Observation> {
   const { origin } = endpoint.url;
   const optional = async <T>(schema: z.ZodType<T>, method: string, ...params: unknown[]): Promise<T | undefined> => {
-    const answer = await call(endpoint, method, params);
-    return 'result' in answer ? schema.safeParse(answer.result).data : undefined;
+    const response = await call(endpoint, method, params);
+    return 'result' in response ? schema.safeParse(response.result).data : undefined;
   };
   const blockAt = async <T>(schema: z.ZodType<T>, tag: string): Promise<T> => {
-    const answer = await call(endpoint, 'eth_getBlockByNumber', [tag, false]);
-    const parsed = 'result' in answer ? schema.safeParse(answer.result).data : undefined;
+    const response = await call(endpoint, 'eth_getBlockByNumber', [tag, false]);
+    const parsed = 'result' in response ? schema.safeParse(response.result).data : undefined;
     if (parsed) return parsed;
-    throw new Error(`cannot read block ${tag} from ${origin}: ${'reason' in answer ? answer.reason : 'not a block'}`);
+    throw new Error(
+      `cannot read block ${tag} from ${origin}: ${'reason' in response ? response.reason : 'not a block'}`,
+    );
   };
   const tag = (number: number): string => `0x${number.toString(16)}`;
 

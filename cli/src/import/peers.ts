@@ -51,12 +51,12 @@ export function resolvePeers(nodes: readonly Observation[], options: PeerOptions
   const all = sightings(nodes, options.enodes);
   const listeners = new Set(all.filter(({ source }) => source !== 'inbound').map(({ port }) => port));
   return [...Map.groupBy(all, ({ publicKey }) => publicKey)]
-    .map(([publicKey, seen]): Peer => {
+    .map(([publicKey, candidates]): Peer => {
       const { address } = identityOfPublicKey(publicKey);
       const alone = (host: string): boolean => all.every((one) => one.host !== host || one.publicKey === publicKey);
       const usualPort = (host: string) => (listeners.size === 1 && alone(host) ? [...listeners][0] : undefined);
-      const endpoint = options.endpoints.get(address) ?? locate(seen, options.host, usualPort);
-      const ips = isIP(endpoint.host) ? [endpoint.host] : seen.flatMap(({ ip }) => (ip && isIP(ip) ? ip : []));
+      const endpoint = options.endpoints.get(address) ?? locate(candidates, options.host, usualPort);
+      const ips = isIP(endpoint.host) ? [endpoint.host] : candidates.flatMap(({ ip }) => (ip && isIP(ip) ? ip : []));
       const cidrs = ips.filter(isRoutable).map((ip) => `${ip}/${isIP(ip) === 6 ? 128 : 32}`);
       return { address, publicKey, enode: enodeUrl(publicKey, endpoint.host, endpoint.port), cidrs, ...endpoint };
     })
@@ -83,14 +83,14 @@ function sightings(nodes: readonly Observation[], given: readonly string[]): Sig
 }
 
 function locate(
-  seen: readonly Sighting[],
+  candidates: readonly Sighting[],
   localHost: string | undefined,
   usualPort: (host: string) => number | undefined,
 ): Pick<Peer, 'host' | 'port' | 'assumption' | 'problem'> {
-  const listening = seen.filter(({ source }) => source !== 'inbound');
+  const listening = candidates.filter(({ source }) => source !== 'inbound');
   const direct = listening.find(({ host }) => isRoutable(host));
   if (direct) return { host: direct.host, port: direct.port };
-  const source = seen.find(({ host }) => isRoutable(host))?.host;
+  const source = candidates.find(({ host }) => isRoutable(host))?.host;
   const port = listening.at(-1)?.port;
   if (port === undefined) {
     const guess = source && usualPort(source);

@@ -2,7 +2,7 @@ import { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
-import { turnsAlike } from '@quorum-operator/common/ethereum/turns.ts';
+import { isProposerOrderStable } from '@quorum-operator/common/ethereum/turns.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { blocker, type Finding, warning } from './finding.ts';
 import { extraArgs, flagFindings } from './flags.ts';
@@ -62,9 +62,9 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
   const placement = place(membership, options);
   const { moving } = placement;
   const first = addressOf(nodes[0]!);
-  const ofValidator = first === undefined || membership.validators.includes(first);
+  const isValidator = first === undefined || membership.validators.includes(first);
   const { geth, findings: inferred } = resolved.genesis
-    ? gethSettings({ effective: resolved.genesis.effective, blocks: latest.blocks, commandLine, ofValidator })
+    ? gethSettings({ effective: resolved.genesis.effective, blocks: latest.blocks, commandLine, isValidator })
     : { geth: {}, findings: [] };
   // Parse again with the derived flags, which affect timing and verdicts.
   const genesis = resolved.genesis && (parseImportedGenesis(resolved.genesis.json, geth) as ImportedGenesis);
@@ -74,7 +74,7 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
     nodes.find((node) => node.networkId !== undefined)?.networkId ?? (flagged ? Number(flagged) : undefined);
   const raiseRecommit =
     moving.some(({ role }) => role === 'Validator') &&
-    recommitsWithin(settings?.requestTimeoutSeconds ?? 0, ofValidator ? commandLine : undefined);
+    recommitsWithin(settings?.requestTimeoutSeconds ?? 0, isValidator ? commandLine : undefined);
   const qbft = (settings?.algorithm ?? genesis?.algorithm) === 'QBFT';
   findings.push(
     ...resolved.findings,
@@ -99,7 +99,8 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
     files: isBlocked(findings) ? [] : files,
     origins: new Map(nodes.map((node) => [addressOf(node), node.origin])),
     raiseRecommitAt: raiseRecommit ? origins : undefined,
-    restartFirst: qbft && moving.some(({ role }) => role === 'Validator') && !turnsAlike(membership.validators),
+    restartFirst:
+      qbft && moving.some(({ role }) => role === 'Validator') && !isProposerOrderStable(membership.validators),
   };
 }
 

@@ -12,10 +12,10 @@ export interface RpcEndpoint {
 }
 
 /** `reason` is printable. `message` comes from the server and can echo credentials. */
-export type RpcAnswer = { readonly result: unknown } | { readonly reason: string; readonly message?: string };
+export type RpcResponse = { readonly result: unknown } | { readonly reason: string; readonly message?: string };
 
 const TIMEOUT_SECONDS = 60;
-const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 const reply = z.object({
   result: z.unknown().optional(),
@@ -26,7 +26,7 @@ const reply = z.object({
  * Sends one JSON-RPC call. Redirects are not followed, so the headers reach no other host.
  * @throws Error when the server cannot be reached or is overloaded
  */
-export async function call(endpoint: RpcEndpoint, method: string, params: readonly unknown[]): Promise<RpcAnswer> {
+export async function call(endpoint: RpcEndpoint, method: string, params: readonly unknown[]): Promise<RpcResponse> {
   const { status, body } = await post(endpoint, JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).catch(
     (error: NodeJS.ErrnoException) => {
       const cause = error.name === 'AbortError' ? `timeout after ${TIMEOUT_SECONDS} s` : (error.code ?? error.message);
@@ -59,7 +59,7 @@ async function post({ url, headers, ca }: RpcEndpoint, text: string): Promise<{ 
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MAX_ANSWER_BYTES) return { status: 413, body: '' };
+    if (size > MAX_RESPONSE_BYTES) return { status: 413, body: '' };
     chunks.push(chunk);
   }
   return { status: response.statusCode!, body: Buffer.concat(chunks).toString() };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseLine, renderLine } from './line.ts';
 
-const seen = '2026-06-01T12:00:00.123456789Z';
+const timestamp = '2026-06-01T12:00:00.123456789Z';
 
 test.each([
   ['pino', '{"level":40,"time":1780315200000,"pid":7,"msg":"slow","node":"a"}', 'warn', 'slow', { node: 'a' }],
@@ -14,13 +14,13 @@ test.each([
   ],
   ['logback', '{"@timestamp":"2026-06-01T12:00:00Z","level":"WARN","message":"peer"}', 'warn', 'peer', {}],
   ['text', 'INFO plain {not json', 'info', 'INFO plain {not json', {}],
-])('parses a log line in %s format', (_, said, level, message, fields) => {
-  const line = parseLine(`${seen} ${said}`);
+])('parses a log line in %s format', (_, content, level, message, fields) => {
+  const line = parseLine(`${timestamp} ${content}`);
   expect(line).toMatchObject({ level, message, fields });
   expect(line.time).toMatch(/^2026-06-01T12:00:00/);
 });
 
 test('escapes terminal control characters in a log line', () => {
-  const text = renderLine('a/b/c', parseLine(`${seen} {"level":30,"msg":"x\\u001b[2Jy","k":"a b"}`));
+  const text = renderLine('a/b/c', parseLine(`${timestamp} {"level":30,"msg":"x\\u001b[2Jy","k":"a b"}`));
   expect(text).toBe('2026-06-01T12:00:00.123456789Z a/b/c INFO  x\\x1b[2Jy k="a b"');
 });

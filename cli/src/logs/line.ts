@@ -11,14 +11,14 @@ export interface Line {
 export const LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const;
 export type Level = (typeof LEVELS)[number];
 
-const OF_NUMBER: readonly [number, Level][] = [
+const NUMERIC_LEVELS: readonly [number, Level][] = [
   [50, 'error'],
   [40, 'warn'],
   [30, 'info'],
   [20, 'debug'],
   [0, 'trace'],
 ];
-const OF_WORD: Record<string, Level> = {
+const NAMED_LEVELS: Record<string, Level> = {
   trce: 'trace',
   trace: 'trace',
   dbug: 'debug',
@@ -37,20 +37,22 @@ const TIMES = ['time', 't', 'timestamp', '@timestamp', 'ts'];
 const LEVEL_NAMES = ['level', 'lvl', 'error_severity', 'severity'];
 const MESSAGES = ['msg', 'message'];
 /** Fields that add nothing when the pod and container are printed with the line. */
-const LEFT_OUT = new Set(['pid', 'hostname', 'v', 'chain']);
+const OMITTED_FIELDS = new Set(['pid', 'hostname', 'v', 'chain']);
 
 /** @param text a line from the log API with `timestamps=true`: the timestamp, a space, then the content */
 export function parseLine(text: string): Line {
   const cut = text.indexOf(' ');
-  const seen = cut > 0 && /^\d{4}-\d\d-\d\dT/.test(text) ? text.slice(0, cut) : '';
-  const said = seen === '' ? text : text.slice(cut + 1);
-  const value = object(said);
-  if (value === undefined) return { time: seen, level: 'info', message: said, fields: {} };
+  const runtimeTime = cut > 0 && /^\d{4}-\d\d-\d\dT/.test(text) ? text.slice(0, cut) : '';
+  const content = runtimeTime === '' ? text : text.slice(cut + 1);
+  const value = object(content);
+  if (value === undefined) return { time: runtimeTime, level: 'info', message: content, fields: {} };
   const [time, level, message] = [TIMES, LEVEL_NAMES, MESSAGES].map((names) => names.find((name) => name in value));
   const known = new Set([time, level, message]);
-  const fields = Object.fromEntries(Object.entries(value).filter(([name]) => !known.has(name) && !LEFT_OUT.has(name)));
+  const fields = Object.fromEntries(
+    Object.entries(value).filter(([name]) => !known.has(name) && !OMITTED_FIELDS.has(name)),
+  );
   return {
-    time: timeOf(time && value[time]) ?? seen,
+    time: timeOf(time && value[time]) ?? runtimeTime,
     level: levelOf(level && value[level]),
     message: message === undefined ? '' : String(value[message]),
     fields,
@@ -72,8 +74,8 @@ function timeOf(value: unknown): string | undefined {
 }
 
 function levelOf(value: unknown): Level {
-  if (typeof value === 'number') return OF_NUMBER.find(([least]) => value >= least)?.[1] ?? 'trace';
-  return OF_WORD[String(value ?? '').toLowerCase()] ?? 'info';
+  if (typeof value === 'number') return NUMERIC_LEVELS.find(([least]) => value >= least)?.[1] ?? 'trace';
+  return NAMED_LEVELS[String(value ?? '').toLowerCase()] ?? 'info';
 }
 
 /** Formats a line for a terminal, with control characters escaped. */

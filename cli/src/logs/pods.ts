@@ -35,22 +35,24 @@ export async function sourcesOf(client: KubeClient, target: Target): Promise<Sou
   const sources = items.flatMap((pod) => containersOf(pod).map((each) => sourceOf(pod, each)));
   const chosen = sources.filter((source) => container === undefined || source.container === container);
   if (chosen.length > 0) return chosen;
-  const there = [...new Set(sources.map((source) => source.container))].join(', ');
+  const available = [...new Set(sources.map((source) => source.container))].join(', ');
   throw new Error(
     sources.length === 0
       ? `no pod with a started container matches selector ${selector}${namespace === undefined ? '' : ` in namespace ${namespace}`}`
-      : `container ${container} was not found. Available containers: ${there}`,
+      : `container ${container} was not found. Available containers: ${available}`,
   );
 }
 
 /** Lists a pod's started containers. Init containers are included because native sidecars are among them. */
 function containersOf({ spec, status }: Pod): string[] {
-  const begun = new Set(
+  const started = new Set(
     [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
       .filter(({ state }) => state?.waiting === undefined)
       .map(({ name }) => name),
   );
-  return [...(spec.initContainers ?? []), ...spec.containers].map(({ name }) => name).filter((name) => begun.has(name));
+  return [...(spec.initContainers ?? []), ...spec.containers]
+    .map(({ name }) => name)
+    .filter((name) => started.has(name));
 }
 
 function sourceOf({ metadata }: Pod, container: string): Source {

@@ -30,14 +30,14 @@ export class LogStreams {
     if (options.previous) query.set('previous', 'true');
     if (options.tail !== undefined) query.set('tailLines', String(options.tail));
     if (options.sinceSeconds !== undefined) query.set('sinceSeconds', String(options.sinceSeconds));
-    const answer = await this.#transport.send({
+    const response = await this.#transport.send({
       method: 'GET',
       path: `${path}?${query}`,
       streaming: options.follow,
       signal: this.#stop.signal,
     });
-    if (answer.statusCode !== 200) throw await apiError(answer, `GET ${path}`);
-    yield* createInterface({ input: answer.body, crlfDelay: Number.POSITIVE_INFINITY });
+    if (response.statusCode !== 200) throw await apiError(response, `GET ${path}`);
+    yield* createInterface({ input: response.body, crlfDelay: Number.POSITIVE_INFINITY });
   }
 
   async close(): Promise<void> {

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { command, type Runnable, type ValuesOf } from '../command-line.ts';
 import { checkRouteValues, routeOptions } from '../route/options.ts';
 import { type Route, withRoute } from '../route/route.ts';
-import { askHidden, readSpellings } from '../secrets.ts';
-import { keptSecret, readSession, removeUrl, writeUrl } from './files.ts';
+import { promptHidden, readSpellings } from '../secrets.ts';
+import { readOrCreateSecret, readSession, removeUrl, writeUrl } from './files.ts';
 import { originOf } from './guard.ts';
 import type { Credential } from './session.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
@@ -82,7 +82,7 @@ async function localOptions(values: Values): Promise<Omit<ProxyOptions, 'gateway
   checkRouteValues(values);
   const origins = values['allow-origin'].map(originOf);
   if (urlFile !== undefined) await removeUrl(urlFile);
-  const secret = secretFile === undefined ? undefined : await keptSecret(secretFile);
+  const secret = secretFile === undefined ? undefined : await readOrCreateSecret(secretFile);
   const orFreePort = values.port === undefined && secret === undefined;
   return { port: Number(port), orFreePort, secret, origins, readOnly, shapes: values.shapes };
 }
@@ -95,7 +95,7 @@ async function credentialOf({ 'password-file': file, 'session-file': session }: 
       spellings: await readSpellings({ file, prompt: '--password-file', option: '--password-file' }),
     };
   if (!process.stdin.isTTY) return { kind: 'none' };
-  const typed = await askHidden('Password (empty for read-only)', '--password-file', process.stdin, process.stderr);
+  const typed = await promptHidden('Password (empty for read-only)', '--password-file', process.stdin, process.stderr);
   return typed === '' ? { kind: 'none' } : { kind: 'password', spellings: [typed] };
 }
 

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { accessDenied, badToken, rateLimited } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { rpc, TestPki, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { ask, ProxyProcess, TestSocket, unsignedToken } from '../../test/proxy/clients.ts';
+import { ProxyProcess, sendRequest, TestSocket, unsignedToken } from '../../test/proxy/clients.ts';
 import { refuse, reply, startStandInGateway } from '../../test/proxy/stand-in-gateway.ts';
 import { MAX_REQUEST_BYTES } from './body.ts';
 import { proxy as command } from './command.ts';
-import { keptSecret } from './files.ts';
+import { readOrCreateSecret } from './files.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
 import { runTokenCommand } from './token-command.ts';
 import { fileTokens } from './token-file.ts';
@@ -31,7 +31,7 @@ async function started(options: Partial<ProxyOptions> = {}, hasGethPath = true) 
   gateway.hasGethPath = hasGethPath;
   const proxy = await startProxy({ gateway, token: async () => LASTING, password: 'words', ...options });
   onTestFinished(proxy.close);
-  gateway.seen.length = 0;
+  gateway.requests.length = 0;
   return { gateway, ...proxy };
 }
 
@@ -49,41 +49,46 @@ test('refuses a wrong secret, Host or Origin over HTTP, REST and WebSocket witho
   ];
   for (const [target, headers] of attempts) {
     for (const path of ['', '/v1/transfers']) {
-      const answer = await ask(target + path, SEND, { headers });
-      expect([answer.status, answer.json.error.code]).toEqual([403, -32001]);
-      expect(JSON.stringify(answer)).not.toContain(new URL(url).pathname.slice(1));
+      const received = await sendRequest(target + path, SEND, { headers });
+      expect([received.status, received.json.error.code]).toEqual([403, -32001]);
+      expect(JSON.stringify(received)).not.toContain(new URL(url).pathname.slice(1));
     }
     await expect(TestSocket.open(target.replace('http', 'ws'), headers)).rejects.toThrow('403');
   }
-  expect(gateway.seen).toEqual([]);
+  expect(gateway.requests).toEqual([]);
 });
 
 test('an allowed origin passes the preflight and can read the response', async () => {
   const headers = { origin: 'http://localhost:3000' };
   const { url } = await started({ origins: [headers.origin] });
-  for (const answer of [await ask(url, '', { method: 'OPTIONS', headers }), await ask(url, SEND, { headers })]) {
-    expect([answer.status < 300, answer.headers['access-control-allow-origin']]).toEqual([true, headers.origin]);
+  for (const received of [
+    await sendRequest(url, '', { method: 'OPTIONS', headers }),
+    await sendRequest(url, SEND, { headers }),
+  ]) {
+    expect([received.status < 300, received.headers['access-control-allow-origin']]).toEqual([true, headers.origin]);
   }
 });
 
 test('refuses an oversized body with or without Content-Length', async () => {
   const { gateway, url, wsUrl } = await started();
   const large = ' '.repeat(MAX_REQUEST_BYTES + 1);
-  const announced = await ask(url, '', { headers: { 'content-length': `${large.length}` } });
-  const chunked = await ask(url, large, { headers: { 'transfer-encoding': 'chunked', connection: 'keep-alive' } });
+  const announced = await sendRequest(url, '', { headers: { 'content-length': `${large.length}` } });
+  const chunked = await sendRequest(url, large, {
+    headers: { 'transfer-encoding': 'chunked', connection: 'keep-alive' },
+  });
   const client = await TestSocket.open(wsUrl);
   client.socket.send(large);
-  expect([announced.status, chunked.status, await client.closed, gateway.seen]).toEqual([413, 413, 1009, []]);
+  expect([announced.status, chunked.status, await client.closed, gateway.requests]).toEqual([413, 413, 1009, []]);
 });
 
 test('does not resend a request whose response is lost, and warns that it may have been executed', async () => {
   const { gateway, url, wsUrl } = await started();
   gateway.next.push(...[0, 1].map(() => (response: { destroy(): void }) => response.destroy()));
   const body = '{"jsonrpc":"2.0","id":18446744073709551615,"method":"eth_sendTransaction","params":[1e400]}';
-  expect((await ask(url, body)).text).toMatch(/"id":18446744073709551615,"error".*may have been executed/);
+  expect((await sendRequest(url, body)).text).toMatch(/"id":18446744073709551615,"error".*may have been executed/);
   const { error } = await (await TestSocket.open(wsUrl)).call('eth_sendTransaction');
   expect(error.message).toContain('may have been executed');
-  expect(gateway.seen.map((request) => request.body)).toEqual([body, expect.any(String)]);
+  expect(gateway.requests.map((request) => request.body)).toEqual([body, expect.any(String)]);
 });
 
 test('resends only the calls of a batch that were refused for an invalid session', async () => {
@@ -98,8 +103,8 @@ test('resends only the calls of a batch that were refused for an invalid session
     (response) => reply(response, 201, { secret: 'new', expiresAt: new Date(9e12) }),
     (response) => reply(response, 200, [{ id: 2, result: 'second' }]),
   );
-  expect((await ask(url, [first, second])).json).toMatchObject([{ result: 'first' }, { result: 'second' }]);
-  expect(gateway.seen.at(-1)).toEqual({ target: 'POST /geth', session: 'new', body: JSON.stringify([second]) });
+  expect((await sendRequest(url, [first, second])).json).toMatchObject([{ result: 'first' }, { result: 'second' }]);
+  expect(gateway.requests.at(-1)).toEqual({ target: 'POST /geth', session: 'new', body: JSON.stringify([second]) });
 });
 
 test('replaces a session before it expires, and closes both sessions on exit', async () => {
@@ -108,11 +113,11 @@ test('replaces a session before it expires, and closes both sessions on exit', a
   const { gateway, url, close } = await started();
   for (const seconds of [839, 2]) {
     vi.setSystemTime(Date.now() + seconds * 1000);
-    await ask(url, SEND);
+    await sendRequest(url, SEND);
   }
   await close();
   const sessionsAt = (wanted: string) =>
-    gateway.seen.filter(({ target }) => target === wanted).map(({ session }) => session);
+    gateway.requests.filter(({ target }) => target === wanted).map(({ session }) => session);
   expect(sessionsAt('POST /geth')).toEqual(['session-1', 'session-2']);
   expect(sessionsAt('DELETE /v1/sessions/current').sort()).toEqual(['session-1', 'session-2']);
 });
@@ -129,24 +134,27 @@ test('closes the session on exit even if that needs a new token from the command
   gateway.next.push((response) => refuse(response, badToken('it has expired', 'Get another.')));
   expect(await proxy.stop('SIGHUP')).toBe(0);
   const ending = { target: 'DELETE /v1/sessions/current', session: 'session-1' };
-  expect(gateway.seen.slice(-2)).toMatchObject([ending, ending]);
+  expect(gateway.requests.slice(-2)).toMatchObject([ending, ending]);
 }, 120_000);
 
 test('tries a rejected password only once', async () => {
   const { gateway, url } = await started();
   const ended = (response: Parameters<typeof reply>[0]) => reply(response, 200, { id: 1, error: ENDED });
   gateway.next.push(ended, (response) => reply(response, 401, { reason: 'wrong_password', action: 'Check.' }), ended);
-  for (const _ of [1, 2]) expect((await ask(url, SEND)).json.error.message).toMatch(/password.*changed/);
-  expect(gateway.seen.filter(({ target }) => target === 'POST /v1/sessions')).toHaveLength(1);
+  for (const _ of [1, 2]) expect((await sendRequest(url, SEND)).json.error.message).toMatch(/password.*changed/);
+  expect(gateway.requests.filter(({ target }) => target === 'POST /v1/sessions')).toHaveLength(1);
 });
 
 test('--read-only forwards nothing that sends, signs or changes', async () => {
   const { gateway, url } = await started({ readOnly: true });
   for (const method of ['eth_sendRawTransaction', 'eth_signTypedData_v4', 'door_storePayload']) {
-    expect((await ask(url, rpc(method))).json.error.message).toContain('read-only');
+    expect((await sendRequest(url, rpc(method))).json.error.message).toContain('read-only');
   }
-  expect([(await ask(`${url}/v1/users/1`, '', { method: 'DELETE' })).status, gateway.seen]).toEqual([403, []]);
-  expect((await ask(url, rpc('eth_call'))).json.result).toBe('ok');
+  expect([(await sendRequest(`${url}/v1/users/1`, '', { method: 'DELETE' })).status, gateway.requests]).toEqual([
+    403,
+    [],
+  ]);
+  expect((await sendRequest(url, rpc('eth_call'))).json.result).toBe('ok');
 });
 
 test('falls back to / on a gateway without the geth path, and moves its advice into the message', async () => {
@@ -155,11 +163,11 @@ test('falls back to / on a gateway without the geth path, and moves its advice i
     (response) => refuse(response, accessDenied('eth_call', 'rpc://eth_call')),
     (response) => refuse(response, rateLimited(3, 'subject')),
   );
-  const denied = await ask(url, rpc('eth_call', [], 5));
+  const denied = await sendRequest(url, rpc('eth_call', [], 5));
   const error = { code: -32001, message: expect.stringContaining('from your token issuer') };
   expect([denied.status, denied.json]).toEqual([200, { jsonrpc: '2.0', id: 5, error }]);
-  expect((await ask(url, rpc('eth_call'))).status).toBe(429);
-  expect(gateway.seen.at(-1)!.target).toBe('POST /');
+  expect((await sendRequest(url, rpc('eth_call'))).status).toBe(429);
+  expect(gateway.requests.at(-1)!.target).toBe('POST /');
 });
 
 test('a subscription moves before its token expires, keeps its id, and gets each event once', async () => {
@@ -173,14 +181,14 @@ test('a subscription moves before its token expires, keeps its id, and gets each
     );
   emit(0, 'a');
   token = LASTING;
-  await until(() => gateway.seen.length === 2);
+  await until(() => gateway.requests.length === 2);
   for (const event of ['a', 'b']) emit(1, event);
   await until(() => client.events(id).includes('b'));
   for (const event of ['b', 'c']) emit(0, event);
   await until(() => client.events(id).includes('c'));
   expect(client.events(id)).toEqual(['a', 'b', 'c']);
   await client.call('eth_unsubscribe', [id]);
-  expect(JSON.parse(gateway.seen.at(-1)!.body).params).toEqual(['id-1']);
+  expect(JSON.parse(gateway.requests.at(-1)!.body).params).toEqual(['id-1']);
 });
 
 test('a client that may have missed events is disconnected', async () => {
@@ -216,9 +224,9 @@ test('a token command gets its arguments as they are, and its output stays out o
 });
 
 test('a secret file gives the same secret at each start', async () => {
-  const secret = await keptSecret(join(folder, 'secret'));
-  expect(await keptSecret(join(folder, 'secret'))).toBe(secret);
-  expect(await keptSecret(file('saved', `\uFEFF${secret}\r\n`))).toBe(secret);
+  const secret = await readOrCreateSecret(join(folder, 'secret'));
+  expect(await readOrCreateSecret(join(folder, 'secret'))).toBe(secret);
+  expect(await readOrCreateSecret(file('saved', `\uFEFF${secret}\r\n`))).toBe(secret);
 });
 
 test.each([
@@ -236,5 +244,5 @@ test.each([
   onTestFinished(gateway.close);
   const route = ['--url', gateway.url, '--ca-file', pki.file('organization-ca.crt')];
   await expect(command([...route, ...args])).rejects.toThrow(problem);
-  expect([gateway.seen, readFileSync(join(folder, 'notes'), 'utf8')]).toEqual([[], 'my notes']);
+  expect([gateway.requests, readFileSync(join(folder, 'notes'), 'utf8')]).toEqual([[], 'my notes']);
 });

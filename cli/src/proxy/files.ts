@@ -10,7 +10,7 @@ function fileError(option: string, file: string): (error: NodeJS.ErrnoException)
 }
 
 /** Reads the URL's secret from a file, creating it on the first start. */
-export async function keptSecret(file: string): Promise<string> {
+export async function readOrCreateSecret(file: string): Promise<string> {
   const fail = fileError('--secret-file', file);
   await writeFile(file, `${newSecret()}\n`, { flag: 'wx', mode: 0o600 }).catch(
     (error) => error.code === 'EEXIST' || fail(error),

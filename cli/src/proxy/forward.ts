@@ -4,14 +4,14 @@
  */
 import { type Gateway, type Reply, refusalOf } from './gateway.ts';
 import {
-  answerTo,
   type Call,
   errorIn,
   failure,
   join,
   type Message,
   ProxyError,
-  partsOf,
+  responseTo,
+  splitJson,
   withAdviceInMessage,
 } from './json-rpc.ts';
 import { refusesSession, type Session } from './session.ts';
@@ -23,7 +23,7 @@ export interface Upstream {
   readonly readOnly: boolean;
 }
 
-export interface Answers {
+export interface Responses {
   /** One response per call, in order. */
   readonly texts: string[];
   /** The Retry-After header, if the gateway's rate limit refused the whole message. */
@@ -40,20 +40,20 @@ const readOnlyError = (): ProxyError =>
   });
 
 /** Never rejects: a failure becomes the error of each call. */
-export async function forwardCalls(upstream: Upstream, message: Message, idempotencyKey?: string): Promise<Answers> {
+export async function forwardCalls(upstream: Upstream, message: Message, idempotencyKey?: string): Promise<Responses> {
   const { gateway, session, readOnly } = upstream;
   const { batch, calls } = message;
   if (readOnly && calls.some(writes)) return { texts: calls.map((call) => failure(call, readOnlyError())) };
   let secret: string | undefined;
-  let answers: Answers;
+  let responses: Responses;
   try {
     secret = calls.some(signs) ? await session.secret() : undefined;
-    answers = await exchange(gateway, message, secret, idempotencyKey);
+    responses = await exchange(gateway, message, secret, idempotencyKey);
   } catch (error) {
     return { texts: calls.map((call) => failure(call, error)) };
   }
-  const refused = [...calls.keys()].filter((index) => refusesSession(errorIn(answers.texts[index]!)));
-  if (refused.length === 0) return answers;
+  const refused = [...calls.keys()].filter((index) => refusesSession(errorIn(responses.texts[index]!)));
+  if (refused.length === 0) return responses;
 
   const again = refused.map((index) => calls[index]!);
   const repeat = async (): Promise<string[]> => {
@@ -67,11 +67,16 @@ export async function forwardCalls(upstream: Upstream, message: Message, idempot
     return (await exchange(gateway, { batch, calls: again }, renewed, idempotencyKey)).texts;
   };
   const texts = await repeat().catch((error) => again.map((call) => failure(call, error)));
-  for (const [at, index] of refused.entries()) answers.texts[index] = texts[at]!;
-  return { texts: answers.texts };
+  for (const [at, index] of refused.entries()) responses.texts[index] = texts[at]!;
+  return { texts: responses.texts };
 }
 
-async function exchange(gateway: Gateway, { batch, calls }: Message, secret?: string, key?: string): Promise<Answers> {
+async function exchange(
+  gateway: Gateway,
+  { batch, calls }: Message,
+  secret?: string,
+  key?: string,
+): Promise<Responses> {
   const body = join(
     batch,
     calls.map(({ text }) => text),
@@ -79,14 +84,14 @@ async function exchange(gateway: Gateway, { batch, calls }: Message, secret?: st
   const reply = await gateway.sendRpc(body, { 'quorum-session': secret, 'idempotency-key': key });
   const retryAfter = reply.status === 429 ? (reply.headers['retry-after'] ?? '1') : undefined;
   const answered = reply.status === 200 && reply.text.startsWith(batch ? '[' : '{');
-  const parts = batch ? partsOf(reply.text) : [reply.text];
+  const parts = batch ? splitJson(reply.text) : [reply.text];
   // A refusal of the whole message has the id null, which clients cannot match to their calls.
   const whole = answered && parts.length === calls.length ? undefined : (errorIn(reply.text) ?? refusalOf(reply));
   const texts = calls.map((call, index) => {
     const error = whole ?? errorIn(parts[index]!);
     if (error === undefined) return parts[index]!;
     if (error instanceof Error) return failure(call, error);
-    return answerTo(call, { error: gateway.shapes === 'geth' ? withAdviceInMessage(error) : error });
+    return responseTo(call, { error: gateway.shapes === 'geth' ? withAdviceInMessage(error) : error });
   });
   return { texts, retryAfter };
 }

@@ -25,9 +25,9 @@ export type Headers = Readonly<Record<string, string | undefined>>;
 /** Response format. `geth` matches geth's own. `gateway` is that of the path `/`, with an object in `error.data`. */
 export type Shapes = 'geth' | 'gateway';
 
-const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 /** Response timeout. Exceeds the time that a REST request may wait for a receipt. */
-const ANSWER_MS = 150_000;
+const RESPONSE_TIMEOUT_MS = 150_000;
 const CONNECT_MS = 30_000;
 /** Delay before the geth path is tried again on a gateway that lacked it, in case of an upgrade. */
 const RECHECK_MS = 60_000;
@@ -104,7 +104,7 @@ export class Gateway {
       });
       outgoing.on('socket', () => {
         sent = true;
-        outgoing.setTimeout(ANSWER_MS);
+        outgoing.setTimeout(RESPONSE_TIMEOUT_MS);
       });
       outgoing.on('timeout', () => outgoing.destroy(new Error('timed out')));
       outgoing.on('error', fail);
@@ -135,7 +135,7 @@ export class Gateway {
 const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 
 async function replyOf(response: IncomingMessage): Promise<Reply> {
-  const text = (await readBody(response, MAX_ANSWER_BYTES)).toString();
+  const text = (await readBody(response, MAX_RESPONSE_BYTES)).toString();
   return { status: response.statusCode!, headers: response.headers, text };
 }
 

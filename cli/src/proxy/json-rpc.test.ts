@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { failure, parseMessage, partsOf, withAdviceInMessage } from './json-rpc.ts';
+import { failure, parseMessage, splitJson, withAdviceInMessage } from './json-rpc.ts';
 
 test.each([
   ['[]', []],
@@ -7,7 +7,7 @@ test.each([
   ['["\\\\", "\\"]", []]', ['"\\\\"', '"\\"]"', '[]']],
   ['{"a":{"id":1},"id" : 2}', ['"a"', '{"id":1}', '"id"', '2']],
 ])('splits %s into its top-level parts', (json, parts) => {
-  expect(partsOf(json)).toEqual(parts);
+  expect(splitJson(json)).toEqual(parts);
 });
 
 test.each([

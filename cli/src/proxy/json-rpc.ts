@@ -47,7 +47,7 @@ export function parseMessage(body: Uint8Array): Message {
   }
   if (!Array.isArray(value)) return { batch: false, calls: [callOf(text, value)] };
   if (value.length === 0) throw new ProxyError('invalid request: the batch is empty', { code: -32600, status: 400 });
-  return { batch: true, calls: partsOf(text).map((part, index) => callOf(part, value[index])) };
+  return { batch: true, calls: splitJson(text).map((part, index) => callOf(part, value[index])) };
 }
 
 function callOf(text: string, value: unknown): Call {
@@ -59,7 +59,7 @@ function callOf(text: string, value: unknown): Call {
  * Splits a JSON array into the text of its elements, or an object into alternating keys and values. `json` must be
  * valid.
  */
-export function partsOf(json: string): string[] {
+export function splitJson(json: string): string[] {
   const parts: string[] = [];
   let depth = 0;
   let start = 0;
@@ -85,16 +85,16 @@ export const join = (batch: boolean, texts: readonly string[]): string => (batch
 
 function idOf(call: Call | undefined): string {
   if (!call?.text.trimStart().startsWith('{')) return 'null';
-  const parts = partsOf(call.text);
+  const parts = splitJson(call.text);
   return parts.find((_, index) => index % 2 === 1 && parts[index - 1] === '"id"') ?? 'null';
 }
 
-export function answerTo(call: Call | undefined, outcome: { result: unknown } | { error: unknown }): string {
+export function responseTo(call: Call | undefined, outcome: { result: unknown } | { error: unknown }): string {
   return `{"jsonrpc":"2.0","id":${idOf(call)},${JSON.stringify(outcome).slice(1)}`;
 }
 
 export function failure(call: Call | undefined, error: unknown): string {
-  return answerTo(call, {
+  return responseTo(call, {
     error: { code: error instanceof ProxyError ? error.code : -32000, message: messageOf(error) },
   });
 }
@@ -106,9 +106,9 @@ export interface RpcErrorObject {
 }
 
 /** Extracts a response's error. Avoids parsing successful responses, which can be large. */
-export function errorIn(answer: string): RpcErrorObject | undefined {
-  if (!answer.includes('"error"')) return undefined;
-  const { error } = (jsonIn(answer) ?? {}) as { error?: RpcErrorObject };
+export function errorIn(response: string): RpcErrorObject | undefined {
+  if (!response.includes('"error"')) return undefined;
+  const { error } = (jsonIn(response) ?? {}) as { error?: RpcErrorObject };
   return typeof error?.message === 'string' ? error : undefined;
 }
 

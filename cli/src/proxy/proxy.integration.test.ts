@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   post,
   rpc,
@@ -17,7 +17,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { ask, ProxyProcess, TestSocket } from '../../test/proxy/clients.ts';
+import { ProxyProcess, sendRequest, TestSocket } from '../../test/proxy/clients.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
 
 const PASSWORD = 'correct horse battery staple';
@@ -26,7 +26,7 @@ const folder = mkdtempSync(join(tmpdir(), 'quorum-proxy-'));
 let pki: TestPki;
 let hsm: TestToken;
 let chain: TestChain;
-let door: RunningDoor;
+let runningGateway: RunningGateway;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let token: string;
 let from: string;
@@ -34,7 +34,7 @@ let from: string;
 const tokenFor = (seconds: number) => issuer.token('alice', SCOPES, { exp: Math.floor(Date.now() / 1000) + seconds });
 const payment = (id = 1) => rpc('eth_sendTransaction', [{ from, to: `0x${'11'.repeat(20)}` }], id);
 const HASH = expect.stringMatching(/^0x[0-9a-f]{64}$/);
-const rest = (method: string, path: string) => post(door.ports.door, pki, '', { method, path, token });
+const rest = (method: string, path: string) => post(runningGateway.ports.door, pki, '', { method, path, token });
 const sessions = async (): Promise<{ id: string }[]> => (await rest('GET', '/v1/sessions')).body.sessions;
 
 async function endSessions(): Promise<void> {
@@ -42,7 +42,7 @@ async function endSessions(): Promise<void> {
 }
 
 async function started(options: Partial<ProxyOptions> = {}) {
-  const gateway = { url: `https://127.0.0.1:${door.ports.door}`, ca: pki.organization.certificatePem };
+  const gateway = { url: `https://127.0.0.1:${runningGateway.ports.door}`, ca: pki.organization.certificatePem };
   const proxy = await startProxy({ gateway, token: async () => token, password: PASSWORD, ...options });
   onTestFinished(proxy.close);
   return proxy;
@@ -56,21 +56,26 @@ beforeAll(async () => {
     TestChain.start('istanbul', ['--no-mining']),
   ]);
   const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws') };
-  door = await startDoor(
+  runningGateway = await startGateway(
     testConfig(pki, { issuers: issuer.config, upstream, signer: tokenSigner(hsm) }),
     createLogger('silent', 'door'),
   );
   token = await tokenFor(3_600);
   from = hsm.record.keys[0]!.address;
   await chain.rpc('anvil_setBalance', [from, '0xffff']);
-  const session = await beginAndOpen(door.ports.door, pki, token, readFileSync(hsm.options.pinFile, 'utf8').trim());
+  const session = await bootstrapAndOpenSession(
+    runningGateway.ports.door,
+    pki,
+    token,
+    readFileSync(hsm.options.pinFile, 'utf8').trim(),
+  );
   const headers = { 'quorum-session': session };
-  await until(async () => (await post(door.ports.door, pki, payment(), { token, headers })).status === 200);
+  await until(async () => (await post(runningGateway.ports.door, pki, payment(), { token, headers })).status === 200);
   await endSessions();
 }, 180_000);
 
 afterAll(async () => {
-  await door?.stop();
+  await runningGateway?.stop();
   await chain?.stop();
   pki?.remove();
   for (const each of [folder, hsm?.directory]) if (each) rmSync(each, { recursive: true, force: true });
@@ -81,7 +86,14 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   writeFileSync(file('token'), `\uFEFF${token}\r\n`);
   writeFileSync(file('password'), `\uFEFF${PASSWORD}\r\n`);
   const proxy = new ProxyProcess([
-    ...['--url', `https://127.0.0.1:${door.ports.door}`, '--ca-file', pki.file('organization-ca.crt'), '--port', '0'],
+    ...[
+      '--url',
+      `https://127.0.0.1:${runningGateway.ports.door}`,
+      '--ca-file',
+      pki.file('organization-ca.crt'),
+      '--port',
+      '0',
+    ],
     ...['token', 'password', 'secret', 'url'].flatMap((name) => [`--${name}-file`, file(name)]),
   ]);
   onTestFinished(async () => void (await proxy.stop('SIGKILL')));
@@ -90,10 +102,10 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   expect(url).toMatch(new RegExp(`^http://127\\.0\\.0\\.1:\\d+/${secret}$`));
   expect(readFileSync(file('url'), 'utf8')).toBe(`${url}\n`);
   expect(['secret', 'url'].map((name) => statSync(file(name)).mode & 0o777)).toEqual([0o600, 0o600]);
-  expect((await ask(url, payment())).json).toEqual({ jsonrpc: '2.0', id: 1, result: HASH });
+  expect((await sendRequest(url, payment())).json).toEqual({ jsonrpc: '2.0', id: 1, result: HASH });
 
   writeFileSync(file('token'), await issuer.token('alice', 'rpc://net_*'));
-  expect((await ask(url, payment())).json.error.message).toContain('scope rpc://eth_sendTransaction');
+  expect((await sendRequest(url, payment())).json.error.message).toContain('scope rpc://eth_sendTransaction');
   writeFileSync(file('token'), token);
 
   const client = await TestSocket.open(url.replace('http', 'ws'));
@@ -108,7 +120,7 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
 test('responds in HTTP/1.1 to a client that offers h2c', async () => {
   const { url } = await started();
   const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
-  expect((await ask(url, rpc('eth_chainId'), { headers })).json.result).toBe('0x1450a');
+  expect((await sendRequest(url, rpc('eth_chainId'), { headers })).json.result).toBe('0x1450a');
 });
 
 test('concurrent HTTP, WebSocket and REST requests share one replacement session and each run once', async () => {
@@ -118,9 +130,9 @@ test('concurrent HTTP, WebSocket and REST requests share one replacement session
   const before = await count();
   await endSessions();
   const [batch, overSocket, transfer] = await Promise.all([
-    ask(proxy.url, [rpc('eth_chainId', [], 'a'), payment(2)]),
+    sendRequest(proxy.url, [rpc('eth_chainId', [], 'a'), payment(2)]),
     client.call('eth_sendTransaction', payment().params as unknown[]),
-    ask(`${proxy.url}/v1/transfers`, { amount: '1', receiver: `0x${'11'.repeat(20)}`, wait: 0 }),
+    sendRequest(`${proxy.url}/v1/transfers`, { amount: '1', receiver: `0x${'11'.repeat(20)}`, wait: 0 }),
   ]);
   expect(batch.json).toMatchObject([
     { id: 'a', result: '0x1450a' },
@@ -128,7 +140,7 @@ test('concurrent HTTP, WebSocket and REST requests share one replacement session
   ]);
   expect([overSocket.result, transfer.json.hash]).toEqual([HASH, HASH]);
   expect([await count(), (await sessions()).length]).toEqual([before + 3, 1]);
-  const followed = await ask(new URL(transfer.headers.location, proxy.url).href, '', { method: 'GET' });
+  const followed = await sendRequest(new URL(transfer.headers.location, proxy.url).href, '', { method: 'GET' });
   expect(followed.json.hash).toBe(transfer.json.hash);
 });
 
@@ -152,8 +164,8 @@ test('a WebSocket keeps its subscription and signs after its token has expired',
   const { result: id } = await client.call('eth_subscribe', ['newHeads']);
   current = token;
   await until(() => Date.now() > exp * 1000 + 100);
-  const seen = client.events(id).length;
-  await until(async () => (await chain.rpc('evm_mine')) !== undefined && client.events(id).length > seen);
+  const eventCount = client.events(id).length;
+  await until(async () => (await chain.rpc('evm_mine')) !== undefined && client.events(id).length > eventCount);
   expect((await client.call('eth_sendTransaction', payment().params as unknown[])).result).toEqual(HASH);
   expect((await client.call('eth_unsubscribe', [id])).result).toBe(true);
 });
@@ -162,9 +174,9 @@ test("replaces a refused token, or returns the error under each call's id if the
   const expired = await tokenFor(-600);
   let next = token;
   const proxy = await started({ token: async (refused) => (refused === undefined ? expired : next) });
-  expect((await ask(proxy.url, payment())).json.result).toEqual(HASH);
+  expect((await sendRequest(proxy.url, payment())).json.result).toEqual(HASH);
   next = expired;
-  const { status, json } = await ask(proxy.url, [payment(7), payment(8)]);
+  const { status, json } = await sendRequest(proxy.url, [payment(7), payment(8)]);
   const error = { code: -32001, message: expect.stringMatching(/expired\. \w.*\[invalid_token\]$/) };
   expect([status, json]).toEqual([200, [7, 8].map((id) => ({ jsonrpc: '2.0', id, error }))]);
   next = token;
@@ -174,11 +186,11 @@ test('runs read-only without a password and explains why it cannot sign', async 
   const lines: string[] = [];
   const { url } = await started({ password: undefined, log: (line) => lines.push(line) });
   expect(lines).toEqual([expect.stringMatching(/^Read-only: .*no password/)]);
-  expect((await ask(url, [rpc('eth_accounts'), payment(2)])).json).toMatchObject([
+  expect((await sendRequest(url, [rpc('eth_accounts'), payment(2)])).json).toMatchObject([
     { result: [from.toLowerCase()] },
     { error: { message: expect.stringMatching(/read-only.*--password-file/) } },
   ]);
-  expect((await ask(`${url}/v1/accounts`, '', { method: 'GET' })).status).toBe(200);
+  expect((await sendRequest(`${url}/v1/accounts`, '', { method: 'GET' })).status).toBe(200);
   expect(await sessions()).toEqual([]);
 });
 
@@ -188,19 +200,19 @@ test('fails to start with a wrong password, token or CA', async () => {
     reason: 'invalid_token',
     message: expect.stringContaining('expired'),
   });
-  const gateway = { url: `https://127.0.0.1:${door.ports.door}`, ca: pki.operator.certificatePem };
+  const gateway = { url: `https://127.0.0.1:${runningGateway.ports.door}`, ca: pki.operator.certificatePem };
   await expect(started({ gateway })).rejects.toThrow(/not sent.*--ca-file/);
 });
 
 test("responds in geth's format unless the gateway format is selected", async () => {
   const sign = rpc('eth_signTransaction', [{ from, to: from, nonce: '0x99', gas: '0x5208', gasPrice: '0x0' }]);
   const both = [sign, rpc('admin_peers')];
-  const [signed, refused] = (await ask((await started()).url, both)).json;
+  const [signed, refused] = (await sendRequest((await started()).url, both)).json;
   expect([Object.keys(signed.result), Object.keys(refused.error)]).toEqual([
     ['raw', 'tx'],
     ['code', 'message'],
   ]);
-  expect((await ask((await started({ shapes: 'gateway' })).url, both)).json).toMatchObject([
+  expect((await sendRequest((await started({ shapes: 'gateway' })).url, both)).json).toMatchObject([
     { result: expect.stringMatching(/^0x/) },
     { error: { data: { reason: 'method_not_exposed' } } },
   ]);

@@ -20,7 +20,7 @@ import { ClientWebSocket } from './websocket.ts';
 /** Time for requests in flight when the proxy stops. */
 const GRACE_MS = 10_000;
 
-interface Answer {
+interface ProxyResponse {
   readonly status: number;
   readonly text: string;
   readonly headers?: OutgoingHttpHeaders;
@@ -40,7 +40,7 @@ export async function listen(upstream: Upstream, wanted: Access, log: Log): Prom
   const clients = new Set<ClientWebSocket>();
 
   server.on('request', async (request, response) => {
-    const { status, text, headers } = await answer(request, response, upstream, access).catch(refusal);
+    const { status, text, headers } = await handleRequest(request, response, upstream, access).catch(refusal);
     const all = {
       'content-type': 'application/json',
       'cache-control': 'no-store',
@@ -81,12 +81,12 @@ export async function listen(upstream: Upstream, wanted: Access, log: Log): Prom
   return { port: access.port, close };
 }
 
-async function answer(
+async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
   upstream: Upstream,
   access: Access,
-): Promise<Answer> {
+): Promise<ProxyResponse> {
   const path = admit(request, access);
   const { method = '', headers } = request;
   if (headers.origin !== undefined) response.setHeader('access-control-allow-origin', headers.origin);
@@ -124,12 +124,12 @@ const noSuchPath = (): ProxyError =>
     status: 404,
   });
 
-function refusal(error: unknown): Answer {
+function refusal(error: unknown): ProxyResponse {
   return { status: error instanceof ProxyError ? error.status : 500, text: failure(undefined, error) };
 }
 
 /** Formats problem details (RFC 9457) like the gateway's REST API. */
-function problem(error: unknown): Answer {
+function problem(error: unknown): ProxyResponse {
   const { message, status, code, reason } = error instanceof ProxyError ? error : new ProxyError(messageOf(error));
   const text = JSON.stringify({ type: `urn:quorum-operator:problem:${reason}`, title: message, status, code, reason });
   return { status, text, headers: { 'content-type': 'application/problem+json' } };

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gateway } from './gateway.ts';
-import { answerTo, type Call, failure, messageOf, withAdviceInMessage } from './json-rpc.ts';
+import { type Call, failure, messageOf, responseTo, withAdviceInMessage } from './json-rpc.ts';
 import { Link, type Outcome } from './link.ts';
 import { expiryOf, type Log, RETRY_MS, renewalTime } from './token.ts';
 
@@ -50,11 +50,11 @@ export class Subscriptions {
   }
 
   /** Handles a call that needs a WebSocket. Never rejects. */
-  async answer(call: Call): Promise<string> {
+  async handle(call: Call): Promise<string> {
     try {
-      const outcome = await this.#inTurn(() => this.#call(call));
+      const outcome = await this.#enqueue(() => this.#call(call));
       const advised = 'error' in outcome && this.#gateway.shapes === 'geth';
-      return answerTo(call, advised ? { error: withAdviceInMessage(outcome.error) } : outcome);
+      return responseTo(call, advised ? { error: withAdviceInMessage(outcome.error) } : outcome);
     } catch (error) {
       return failure(call, error);
     }
@@ -66,7 +66,7 @@ export class Subscriptions {
     for (const link of this.#links) link.close();
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#queue.then(work);
     this.#queue = done.catch(() => undefined);
     return done;
@@ -88,7 +88,7 @@ export class Subscriptions {
   async #move(): Promise<Link> {
     const link: Link = new Link(await this.#gateway.openWebSocket(), {
       notification: (id, result) => this.#deliver(link, id, result),
-      closed: (code, reason) => void this.#inTurn(() => this.#linkClosed(link, code, reason)),
+      closed: (code, reason) => void this.#enqueue(() => this.#linkClosed(link, code, reason)),
     });
     this.#links.add(link);
     try {
@@ -113,7 +113,7 @@ export class Subscriptions {
     const renew = async (): Promise<void> => {
       const token = await this.#gateway.token().catch(() => link.token);
       const due = (): boolean => link === this.#current && link.open && !this.#closed;
-      if (token !== link.token) await this.#inTurn(async () => due() && this.#move()).catch(() => undefined);
+      if (token !== link.token) await this.#enqueue(async () => due() && this.#move()).catch(() => undefined);
       if (due()) this.#renewIn(link, RETRY_MS);
     };
     this.#renewal = setTimeout(renew, Math.min(ms, MAX_TIMER_MS)).unref();

@@ -11,7 +11,7 @@ const MAX_OUTPUT_BYTES = 1024 * 1024;
  * Splits a command line at whitespace, honouring quotes and backslashes. Nothing is expanded.
  * @throws Error for an unclosed quote, and for syntax that needs a shell
  */
-export function wordsOf(line: string): [program: string, ...args: string[]] {
+export function splitCommand(line: string): [program: string, ...args: string[]] {
   const words: string[] = [];
   let word: string | undefined;
   const pieces = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\([\s'"\\|&;<>$`])|(\s+)|(.)/gs;
@@ -32,7 +32,10 @@ export function wordsOf(line: string): [program: string, ...args: string[]] {
 }
 
 /** The program shares the terminal, to prompt and to report errors. Its arguments and output never appear in an error. */
-export function runTokenCommand([program, ...args]: ReturnType<typeof wordsOf>, signal: AbortSignal): Promise<string> {
+export function runTokenCommand(
+  [program, ...args]: ReturnType<typeof splitCommand>,
+  signal: AbortSignal,
+): Promise<string> {
   return new Promise((resolve, reject) => {
     const stdin = process.stdin.isTTY ? 'inherit' : 'ignore';
     const child = spawn(program, args, { stdio: [stdin, 'pipe', 'inherit'], signal });

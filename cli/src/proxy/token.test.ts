@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { unsignedToken } from '../../test/proxy/clients.ts';
 import { passwordSpellings } from '../secrets.ts';
 import { cachedTokens, RETRY_MS, tokenIn } from './token.ts';
-import { wordsOf } from './token-command.ts';
+import { splitCommand } from './token-command.ts';
 
 test.each([
   ['a.b.c', 'a.b.c'],
@@ -25,7 +25,7 @@ test.each([
   [`sh -c 'a | b' "c \\"d\\" $e" f\\ g ''`, ['sh', '-c', 'a | b', 'c "d" $e', 'f g', '']],
   ['C:\\bin\\token.exe --scope=rpc://*_*', ['C:\\bin\\token.exe', '--scope=rpc://*_*']],
 ])('splits the command %s into arguments', (line, words) => {
-  expect(wordsOf(line)).toEqual(words);
+  expect(splitCommand(line)).toEqual(words);
 });
 
 test.each([
@@ -35,7 +35,7 @@ test.each([
   ["a 'b", 'not closed'],
   [' ', 'empty'],
 ])('the command %j is refused', (line, problem) => {
-  expect(() => wordsOf(line)).toThrow(problem);
+  expect(() => splitCommand(line)).toThrow(problem);
 });
 
 test.each([

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ValuesOf } from '../command-line.ts';
 import { cachedTokens, type Log, type TokenSource } from './token.ts';
-import { runTokenCommand, wordsOf } from './token-command.ts';
+import { runTokenCommand, splitCommand } from './token-command.ts';
 import { fileTokens } from './token-file.ts';
 
 export const tokenOptions = {
@@ -28,7 +28,7 @@ export async function tokenSourceOf(
   }
   if (file !== undefined) return fileTokens(file);
   if (line !== undefined) {
-    const words = wordsOf(line);
+    const words = splitCommand(line);
     return cachedTokens(() => runTokenCommand(words, signal), log);
   }
   if (!issuer || !clientId) throw new Error('a device login needs both --oidc-issuer and --oidc-client-id');

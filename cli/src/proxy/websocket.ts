@@ -55,7 +55,7 @@ export class ClientWebSocket {
     this.#subscribing += subscribes;
     this.#unanswered += 1;
     if (this.#unanswered >= MAX_UNANSWERED) this.#socket.pause();
-    this.#send(join(message.batch, await this.#answer(message)));
+    this.#send(join(message.batch, await this.#handle(message)));
     this.#subscribing -= subscribes;
     this.#unanswered -= 1;
     if (this.#unanswered < MAX_UNANSWERED) this.#socket.resume();
@@ -63,7 +63,7 @@ export class ClientWebSocket {
     if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
   }
 
-  async #answer({ batch, calls }: Message): Promise<string[]> {
+  async #handle({ batch, calls }: Message): Promise<string[]> {
     if (this.#closing !== undefined) {
       return calls.map((call) => failure(call, 'the connection is closing; the request was not sent. Connect again.'));
     }
@@ -72,7 +72,7 @@ export class ClientWebSocket {
       /^eth_(un)?subscribe$/.test(method) || (lacksGethPath && /^eth_\w*Filter/.test(method));
     const plain = calls.filter((call) => !needsLink(call));
     const [linked, forwarded] = await Promise.all([
-      Promise.all(calls.filter(needsLink).map((call) => this.#subscriptions.answer(call))),
+      Promise.all(calls.filter(needsLink).map((call) => this.#subscriptions.handle(call))),
       plain.length === 0 ? [] : this.#forward({ batch, calls: plain }),
     ]);
     return calls.map((call) => (needsLink(call) ? linked : forwarded).shift()!);

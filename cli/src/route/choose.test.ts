@@ -1,7 +1,7 @@
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test } from 'vitest';
 import { gatewayPod } from '../../test/route/organization.ts';
-import { chooseTarget, entrancesOf, type Organization, type Wanted } from './choose.ts';
+import { chooseTarget, type Organization, relayPlacements, type TargetRequest } from './choose.ts';
 
 /** @param clients each `NAMESPACE` or `NAMESPACE:APP` */
 function resource(kind: string, name: string, clients: string[], spec: object = {}): UntypedObject {
@@ -17,19 +17,19 @@ const validator = (...clients: string[]) => resource('QuorumNode', 'a', clients,
 const member = (...clients: string[]) => resource('QuorumNode', 'b', clients, { role: 'Member', ...signs });
 const down = (node: UntypedObject): UntypedObject => ({ ...node, down: true });
 
-function routes(resources: UntypedObject[], given: Partial<Wanted>): string[] {
+function routes(resources: UntypedObject[], given: Partial<TargetRequest>): string[] {
   const of = (kind: string) => resources.filter((one) => one.kind === kind);
   const pods = resources
     .filter(({ kind, spec }) => kind === 'QuorumNode' || spec.placement === 'Deployment')
     .map((one) => gatewayPod(one, !one.down));
   const organization = { namespace: 'org', signers: of('HsmSigner'), nodes: of('QuorumNode'), pods };
   const target = chooseTarget(organization as unknown as Organization, { needs: 'signer', ...given });
-  return entrancesOf(target, given.relayNamespace).map(
+  return relayPlacements(target, given.relayNamespace).map(
     ({ namespace, labels, host }) => `${[namespace, ...Object.values(labels)].join(':')} > ${host}`,
   );
 }
 
-type Case<Result> = [title: string, resources: UntypedObject[], wanted: Partial<Wanted>, result: Result];
+type Case<Result> = [title: string, resources: UntypedObject[], wanted: Partial<TargetRequest>, result: Result];
 
 test.each<Case<string[]>>([
   ['the only signer, by its Service', [signer, validator('x'), member('x')], {}, ['x > signer.org.svc']],

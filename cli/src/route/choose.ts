@@ -14,7 +14,7 @@ export interface Organization {
   readonly pods: readonly Pod[];
 }
 
-export interface Wanted {
+export interface TargetRequest {
   readonly signer?: string | undefined;
   readonly node?: string | undefined;
   /** Kind of target to choose if neither is named. `any` prefers a signer. */
@@ -39,7 +39,7 @@ interface Gateway {
 }
 
 /** A namespace and labels with which the gateway admits a relay pod. */
-export interface Entrance {
+export interface RelayPlacement {
   /** The Service to connect to, which is also the name in the certificate. */
   readonly host: string;
   readonly namespace: string;
@@ -78,7 +78,7 @@ function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
 }
 
 /** @throws Error when there is no such resource, the choice is ambiguous, or no gateway is ready */
-export function chooseTarget(organization: Organization, wanted: Wanted): Target {
+export function chooseTarget(organization: Organization, wanted: TargetRequest): Target {
   const { namespace } = organization;
   const all = gatewaysOf(organization);
   const { kind, name } = identify(organization, wanted, all);
@@ -93,7 +93,11 @@ export function chooseTarget(organization: Organization, wanted: Wanted): Target
   return { kind, name, namespace, gateways };
 }
 
-function identify(organization: Organization, wanted: Wanted, all: readonly Gateway[]): Pick<Target, 'kind' | 'name'> {
+function identify(
+  organization: Organization,
+  wanted: TargetRequest,
+  all: readonly Gateway[],
+): Pick<Target, 'kind' | 'name'> {
   const { namespace } = organization;
   const [signers, nodes] = [organization.signers.map(nameOf), organization.nodes.map(nameOf)];
   if (signers.length + nodes.length === 0)
@@ -125,7 +129,7 @@ function identify(organization: Organization, wanted: Wanted, all: readonly Gate
   return { kind: 'QuorumNode', name: nameOf(chosen.owner) };
 }
 
-type Client = Pick<Entrance, 'namespace' | 'labels'>;
+type Client = Pick<RelayPlacement, 'namespace' | 'labels'>;
 
 const clientsOf = ({ owner }: Gateway): Client[] =>
   owner.spec.rpc.clients.map(({ namespace, podSelector }) => ({ namespace, labels: podSelector?.matchLabels ?? {} }));
@@ -151,7 +155,7 @@ const admits = (gateway: Gateway, pod: Client): boolean =>
  * @param only the namespace that the user requested
  * @throws Error that names the missing entry of `spec.rpc.clients`
  */
-export function entrancesOf(target: Target, only: string | undefined): Entrance[] {
+export function relayPlacements(target: Target, only: string | undefined): RelayPlacement[] {
   const usable = target.kind === 'QuorumNode' ? target.gateways : target.gateways.filter(isReady);
   const found = usable.flatMap((gateway) =>
     usableClients(gateway, only).map((client) => {
@@ -159,11 +163,11 @@ export function entrancesOf(target: Target, only: string | undefined): Entrance[
       const host = serviceHost(balanced ? target.name : nameOf(gateway.owner), target.namespace);
       // An entry without a podSelector is better: the relay then need not carry an application's labels.
       const rank = (balanced ? 0 : 2) + (Object.keys(client.labels).length > 0 ? 1 : 0);
-      return { rank, entrance: { ...client, host, gatewayPod: gateway.pod } };
+      return { rank, placement: { ...client, host, gatewayPod: gateway.pod } };
     }),
   );
   if (found.length === 0) throw missingEntry(usable[0]!, only);
-  const ranked = found.sort((a, b) => a.rank - b.rank).map(({ entrance }) => entrance);
+  const ranked = found.sort((a, b) => a.rank - b.rank).map(({ placement }) => placement);
   return ranked.filter(({ namespace }, index) => ranked.findIndex((one) => one.namespace === namespace) === index);
 }
 

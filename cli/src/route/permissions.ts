@@ -56,8 +56,8 @@ export async function requirePermissions(
         `  kubectl create rolebinding ${name}-${user.replace(/[^\w.:@-]/g, '-')} --role=${name} --user=${quoted} -n ${namespace}`,
       ];
     });
-    const words = list.map(({ verb, resource }) => `${verb} ${resource}`).join(', ');
-    const problem = `${user} lacks permissions in namespace ${namespace} ${purpose}: ${words}.`;
+    const summary = list.map(({ verb, resource }) => `${verb} ${resource}`).join(', ');
+    const problem = `${user} lacks permissions in namespace ${namespace} ${purpose}: ${summary}.`;
     return [`${problem} An administrator can grant them with`, ...commands].join('\n');
   });
   throw new Error(paragraphs.join('\n'));

@@ -50,11 +50,11 @@ async function upgrade(access: ApiServerAccess, path: string, port: number): Pro
 }
 
 function streamOf(socket: WebSocket): Duplex {
-  let heard = true;
+  let alive = true;
   const pings = setInterval(() => {
-    if (!heard && !socket.isPaused)
+    if (!alive && !socket.isPaused)
       return void stream.destroy(failure('the port-forward stopped responding', 'ECONNRESET'));
-    heard = false;
+    alive = false;
     socket.ping();
   }, PING_MS).unref();
   const stream = new Duplex({
@@ -77,7 +77,7 @@ function streamOf(socket: WebSocket): Duplex {
   });
   const started = new Set<number | undefined>();
   socket.on('message', (message: Buffer) => {
-    heard = true;
+    alive = true;
     const channel = message[0];
     const payload = message.subarray(started.has(channel) ? 1 : 3);
     started.add(channel);
@@ -86,7 +86,7 @@ function streamOf(socket: WebSocket): Duplex {
     else if (!stream.push(payload)) socket.pause();
   });
   socket.on('pong', () => {
-    heard = true;
+    alive = true;
   });
   socket.on('close', () => stream.push(null));
   // An error can arrive before the caller adds a listener. The caller then sees a destroyed stream.

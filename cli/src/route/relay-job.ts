@@ -4,7 +4,7 @@ import { type PodSettings, RESERVED_LABELS, reservedPattern } from '@quorum-oper
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
-import type { Entrance } from './choose.ts';
+import type { RelayPlacement } from './choose.ts';
 
 /**
  * The command keeps the Job's deadline this far ahead, so that Kubernetes removes the relay if the command is killed.
@@ -49,8 +49,8 @@ server.listen(Number(listen), '127.0.0.1', () => console.log(server.address().po
 const RESERVED = new RegExp(reservedPattern(RESERVED_LABELS));
 
 /** @param image defaults to the gateway's image */
-export function relayJob(name: string, entrance: Entrance, image?: string): Job {
-  const { spec: gateway, metadata } = entrance.gatewayPod;
+export function relayJob(name: string, placement: RelayPlacement, image?: string): Job {
+  const { spec: gateway, metadata } = placement.gatewayPod;
   const containers = [...gateway.containers, ...(gateway.initContainers ?? [])];
   const own = { [labels.name]: 'quorum-relay', [labels.managedBy]: 'kubectl-quorum' };
   // Inherit user-defined labels, such as those that a policy engine requires on every pod.
@@ -59,7 +59,7 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Job 
     name: 'relay',
     image: image ?? containers.find((one) => one.name === 'door')?.image,
     imagePullPolicy: 'IfNotPresent',
-    command: ['/usr/local/bin/node', '-e', RELAY_PROGRAM, entrance.host, `${ports.door}`, `${RELAY_PORT}`],
+    command: ['/usr/local/bin/node', '-e', RELAY_PROGRAM, placement.host, `${ports.door}`, `${RELAY_PORT}`],
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { cpu: '1', memory: '128Mi' } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
@@ -78,18 +78,18 @@ export function relayJob(name: string, entrance: Entrance, image?: string): Job 
     // The gateway's Kubernetes node has the image, so no pull is needed there.
     ...(gateway.nodeName && { affinity: preferNode(gateway.nodeName) }),
     // A pod with an application's labels must never be Ready, or the application's Services would send it traffic.
-    ...(Object.keys(entrance.labels).length > 0 && { readinessGates: [{ conditionType: `${GROUP}/never` }] }),
+    ...(Object.keys(placement.labels).length > 0 && { readinessGates: [{ conditionType: `${GROUP}/never` }] }),
     containers: [container],
   };
   const job: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { name, namespace: entrance.namespace, labels: { ...configured, ...own } },
+    metadata: { name, namespace: placement.namespace, labels: { ...configured, ...own } },
     spec: {
       backoffLimit: 0,
       activeDeadlineSeconds: LEASE_SECONDS,
       ttlSecondsAfterFinished: 0,
-      template: { metadata: { labels: { ...own, ...entrance.labels } }, spec: pod },
+      template: { metadata: { labels: { ...own, ...placement.labels } }, spec: pod },
     },
   };
   // The API server has validated these fields. Its types have plain strings where PodSettings has enums.

@@ -8,14 +8,14 @@ import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CORE_EVENTS, JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { failure } from './agent.ts';
-import type { Entrance } from './choose.ts';
+import type { RelayPlacement } from './choose.ts';
 import { portForward } from './port-forward.ts';
 import { LEASE_SECONDS, RELAY_PORT, relayJob, relayState } from './relay-job.ts';
 
 export interface RelaySettings {
   readonly client: KubeClient;
   readonly access: AccessSource;
-  readonly entrance: Entrance;
+  readonly placement: RelayPlacement;
   readonly image: string | undefined;
   readonly report: (line: string) => void;
   readonly timing?: Partial<typeof TIMING> | undefined;
@@ -47,7 +47,7 @@ export class Relay {
   constructor(settings: RelaySettings) {
     this.#settings = settings;
     this.#timing = { ...TIMING, ...settings.timing };
-    this.#namespace = settings.entrance.namespace;
+    this.#namespace = settings.placement.namespace;
   }
 
   /**
@@ -95,9 +95,9 @@ export class Relay {
   async #start(): Promise<string> {
     await this.#remove();
     this.#closed.signal.throwIfAborted();
-    const { client, entrance, image } = this.#settings;
+    const { client, placement, image } = this.#settings;
     const name = `quorum-relay-${randomBytes(5).toString('hex')}`;
-    const created = client.create(JOBS, relayJob(name, entrance, image), { fieldManager: 'kubectl-quorum' });
+    const created = client.create(JOBS, relayJob(name, placement, image), { fieldManager: 'kubectl-quorum' });
     this.#job = { name, created };
     const job = await created;
     this.#closed.signal.throwIfAborted();
@@ -119,11 +119,11 @@ export class Relay {
   async #waitForPod({ metadata: { name, uid } }: Job): Promise<string> {
     const began = performance.now();
     const failed = (reason: string): Error => new Error(`relay ${this.#namespace}/${name} did not start: ${reason}`);
-    for (let seen = false; ; await this.#pause()) {
+    for (let podExisted = false; ; await this.#pause()) {
       const waited = performance.now() - began;
       const [pod] = await this.#pods({ labelSelector: `batch.kubernetes.io/job-name=${name}` });
-      if (pod === undefined && seen) throw failed('its pod failed or was deleted');
-      seen = pod !== undefined;
+      if (pod === undefined && podExisted) throw failed('its pod failed or was deleted');
+      podExisted = pod !== undefined;
       const state = pod && relayState(pod);
       if (state?.kind === 'running') return pod!.metadata.name;
       if (state?.kind === 'failed') throw failed(state.reason);
@@ -164,7 +164,7 @@ export class Relay {
       this.#closed.signal.throwIfAborted();
       const status = await statusLine(stream);
       if (status === 'OK') return stream;
-      throw unreachable(this.#settings.entrance, status);
+      throw unreachable(this.#settings.placement, status);
     } catch (error) {
       stream.destroy();
       throw error;
@@ -217,7 +217,7 @@ function statusLine(stream: Duplex): Promise<string> {
   });
 }
 
-function unreachable({ host, namespace }: Entrance, code: string): Error {
+function unreachable({ host, namespace }: RelayPlacement, code: string): Error {
   const policies = `Check that the NetworkPolicies of namespace ${namespace} allow egress`;
   const advice = /^(ENOTFOUND|EAI_)/.test(code)
     ? `${policies} to DNS.`

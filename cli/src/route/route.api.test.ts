@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { ConfigMap, Job } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
@@ -51,13 +51,13 @@ let clients: string;
 /** Gives the gateway a certificate of a new CA, and publishes that CA. */
 async function renewCa(name = `signer.${namespace}.svc`): Promise<{ cert: string; key: string; ca: string }> {
   const valid = { commonName: 'test', now: new Date(), days: 1 };
-  const authority = await createAuthority({ ...valid, commonName: 'ca', days: 2 });
-  const issued = await issueCertificate({ ...valid, authority, dnsNames: [name], usages: ['server'] });
+  const ca = await createCa({ ...valid, commonName: 'ca', days: 2 });
+  const issued = await issueCertificate({ ...valid, ca, dnsNames: [name], usages: ['server'] });
   const tls = { cert: issued.certificatePem, key: issued.keyPem };
   gateway.setSecureContext(tls);
   const map: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'organization-ca', namespace } };
-  await client.apply(CONFIGMAPS, { ...map, data: { 'ca.crt': authority.certificatePem } }, { fieldManager: 'test' });
-  return { ...tls, ca: authority.certificatePem };
+  await client.apply(CONFIGMAPS, { ...map, data: { 'ca.crt': ca.certificatePem } }, { fieldManager: 'test' });
+  return { ...tls, ca: ca.certificatePem };
 }
 
 async function open(values: RouteValues = {}, settings: RouteSettings = {}): Promise<Route> {
@@ -204,17 +204,17 @@ test('the commands in the error messages grant all the access that a route needs
  * Stand-in for cluster DNS: redirects connections for Services to a loopback port. @returns the requested Service names
  */
 function redirectServices(port: number): string[] {
-  const asked: string[] = [];
+  const requested: string[] = [];
   const { connect } = Socket.prototype;
   vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...args: unknown[]) {
     const [options] = args.flat() as [{ host?: string }];
     if (options.host?.endsWith('.svc')) {
-      asked.push(options.host);
+      requested.push(options.host);
       Object.assign(options, { host: '127.0.0.1', port });
     }
     return Reflect.apply(connect, this, args);
   });
-  return asked;
+  return requested;
 }
 
 test.each([
@@ -230,9 +230,9 @@ test.each([
 
 test('a pod that does not reach the Service uses a relay', async () => {
   vi.stubEnv('KUBERNETES_SERVICE_HOST', '127.0.0.1');
-  const asked = redirectServices(1);
+  const requested = redirectServices(1);
   expect(await echo(await open({ signer: 'signer' }))).toBe('hello');
-  expect(asked).toEqual([`signer.${namespace}.svc`]);
+  expect(requested).toEqual([`signer.${namespace}.svc`]);
   await expect(open({ signer: 'other' })).rejects.toThrow(/ECONNREFUSED.*spec\.rpc\.clients.*HsmSigner \S+\/other\b/);
 });
 

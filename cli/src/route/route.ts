@@ -18,7 +18,14 @@ import {
   isCertificateError,
   serviceUrl,
 } from './agent.ts';
-import { chooseTarget, type Entrance, entrancesOf, serviceHost, type Target, type Wanted } from './choose.ts';
+import {
+  chooseTarget,
+  type RelayPlacement,
+  relayPlacements,
+  serviceHost,
+  type Target,
+  type TargetRequest,
+} from './choose.ts';
 import { cleanUpOnSignal } from './cleanup.ts';
 import { checkRouteValues, type RouteValues } from './options.ts';
 import { FIND_GATEWAY, READ_CA, RUN_RELAY, requirePermissions } from './permissions.ts';
@@ -39,7 +46,7 @@ export interface Route {
 
 export interface RouteSettings {
   /** Kind of target to choose if the options name no gateway. `any` prefers a signer. Default: `signer`. */
-  readonly needs?: Wanted['needs'];
+  readonly needs?: TargetRequest['needs'];
   /** Receives warnings, one line each. Default: standard error. */
   readonly report?: (line: string) => void;
   readonly timing?: RelaySettings['timing'];
@@ -165,9 +172,9 @@ class OpenRoute {
 
   async #relayedPath(): Promise<Path> {
     const failures: unknown[] = [];
-    for (const entrance of entrancesOf(await this.#findTarget(), this.#values['relay-namespace'])) {
+    for (const placement of relayPlacements(await this.#findTarget(), this.#values['relay-namespace'])) {
       try {
-        return await this.#enter(entrance);
+        return await this.#connectThroughRelay(placement);
       } catch (error) {
         await this.#relay?.close();
         if (this.#closing || isCertificateError(error)) throw error;
@@ -178,22 +185,22 @@ class OpenRoute {
     throw new Error(`no namespace of spec.rpc.clients can run a relay:\n${failures.map(explain).join('\n')}`);
   }
 
-  async #enter(entrance: Entrance): Promise<Path> {
-    await requirePermissions(this.#client, entrance.namespace, RUN_RELAY);
+  async #connectThroughRelay(placement: RelayPlacement): Promise<Path> {
+    await requirePermissions(this.#client, placement.namespace, RUN_RELAY);
     if (this.#closing) throw new Error('interrupted');
     const { report = console.error, timing } = this.#settings;
-    const { 'relay-image': image, 'tls-server-name': serverName = entrance.host } = this.#values;
-    const relay = new Relay({ client: this.#client, access: this.#access, entrance, image, report, timing });
+    const { 'relay-image': image, 'tls-server-name': serverName = placement.host } = this.#values;
+    const relay = new Relay({ client: this.#client, access: this.#access, placement, image, report, timing });
     this.#relay = relay;
     this.#cancelCleanup ??= cleanUpOnSignal({ run: () => this.close(), handedOver: () => this.#agent !== undefined });
     const connect = async (ca: string): Promise<TLSSocket> =>
       handshake(await relay.connect(), ca, serverName).catch((error: NodeJS.ErrnoException) => {
         const source = this.#values['ca-file'] ?? `ConfigMap ${objectNames.organizationCa}`;
         const advice = isCertificateError(error) ? `. The CA is from ${source}.` : '';
-        throw failure(`TLS to ${entrance.host} failed: ${error.message}${advice}`, error.code, error);
+        throw failure(`TLS to ${placement.host} failed: ${error.message}${advice}`, error.code, error);
       });
     (await connect(this.#ca)).destroy();
-    return { url: serviceUrl(entrance.host), connect };
+    return { url: serviceUrl(placement.host), connect };
   }
 
   async #findTarget(): Promise<Target> {

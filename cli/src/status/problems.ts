@@ -28,7 +28,7 @@ const TESSERA_IS_DOWN = ['TesseraNotReady', 'TransactionManagerLost'];
 
 /** @param resources one Consortium, if it can be read, and its resources */
 export function problemsOf(resources: readonly Resource[]): Problem[] {
-  const unseen = resources.filter((resource) => conditionOf(resource, 'Ready') === undefined);
+  const withoutStatus = resources.filter((resource) => conditionOf(resource, 'Ready') === undefined);
   const faults = resources.flatMap((resource) => faultsOf(resource).map((condition) => ({ resource, condition })));
   const causes = new Map(faults.map((fault) => [fault, causesOf(fault, faults, resources)]));
   const roots = faults.filter((fault) => causes.get(fault)!.length === 0);
@@ -37,10 +37,10 @@ export function problemsOf(resources: readonly Resource[]): Problem[] {
   const affected = (group: readonly Fault[]) =>
     faults.filter((fault) => group.some((root) => follows(fault, root))).map(({ resource }) => resource);
   return [
-    ...(unseen.length > 0
-      ? [{ resources: unseen, text: 'the operator has not reported a status yet', affects: [] }]
+    ...(withoutStatus.length > 0
+      ? [{ resources: withoutStatus, text: 'the operator has not reported a status yet', affects: [] }]
       : []),
-    ...alike(roots).map((group) => problemOf(group, affected(group))),
+    ...groupIdentical(roots).map((group) => problemOf(group, affected(group))),
     ...failingControls(resources),
   ];
 }
@@ -48,7 +48,7 @@ export function problemsOf(resources: readonly Resource[]): Problem[] {
 export function warningsAbout(resources: readonly Resource[]): Problem[] {
   const found = resources.flatMap((resource) => warningsOf(resource).map((condition) => ({ resource, condition })));
   // Omit the age: lastTransitionTime tracks the condition's status, which a warning does not change.
-  return alike(found).map((group) => ({ ...problemOf(group, []), since: undefined }));
+  return groupIdentical(found).map((group) => ({ ...problemOf(group, []), since: undefined }));
 }
 
 export function renderProblem({ resources, text, reason, since, affects }: Problem, now: Date): string {
@@ -60,7 +60,7 @@ export function renderProblem({ resources, text, reason, since, affects }: Probl
   ].join('\n');
 }
 
-function alike(faults: readonly Fault[]): Fault[][] {
+function groupIdentical(faults: readonly Fault[]): Fault[][] {
   return [...Map.groupBy(faults, ({ condition }) => `${condition.reason} ${condition.message}`).values()];
 }
 

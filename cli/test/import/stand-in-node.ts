@@ -59,7 +59,7 @@ export const nodeInfo = (config: object, enode: string = NODES[0]!.enode): objec
 
 /** Serves as the first validator, connected to all other nodes, until the test ends. */
 export async function standInNode(options: StandInOptions = {}): Promise<StandInNode> {
-  const answers: Record<string, unknown> = {
+  const results: Record<string, unknown> = {
     eth_chainId: '0x539',
     net_version: '10',
     eth_getQuorumPayload: new Error('PrivateTransactionManager is not enabled'),
@@ -88,7 +88,7 @@ export async function standInNode(options: StandInOptions = {}): Promise<StandIn
     const result =
       method === 'eth_getBlockByNumber'
         ? block(params[0] === 'latest' ? HEAD : Number(params[0]))
-        : (answers[method] ?? new Error(`the method ${method} does not exist/is not available`));
+        : (results[method] ?? new Error(`the method ${method} does not exist/is not available`));
     return response.end(
       JSON.stringify(result instanceof Error ? { error: { code: -32000, message: result.message } } : { result }),
     );

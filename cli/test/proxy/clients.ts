@@ -14,7 +14,7 @@ export const unsignedToken = (exp: number): string =>
   `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`;
 
 /** Sends an HTTP request. Unlike fetch, it can set Host. A body that is not a string is sent as JSON. */
-export async function ask(
+export async function sendRequest(
   url: string,
   body: unknown,
   options: { method?: string; headers?: Record<string, string> } = {},
@@ -22,9 +22,9 @@ export async function ask(
   const outgoing = request(url, { method: 'POST', agent: false, ...options });
   outgoing.end(typeof body === 'string' ? body : JSON.stringify(body));
   const [response] = await once(outgoing, 'response');
-  const answer = await text(response);
-  const json: Json = answer === '' ? undefined : JSON.parse(answer);
-  return { status: response.statusCode as number, headers: response.headers, text: answer, json };
+  const received = await text(response);
+  const json: Json = received === '' ? undefined : JSON.parse(received);
+  return { status: response.statusCode as number, headers: response.headers, text: received, json };
 }
 
 export class TestSocket {
@@ -52,9 +52,9 @@ export class TestSocket {
     this.socket.send(JSON.stringify({ jsonrpc: '2.0', id, method, params }));
     return new Promise((resolve) => {
       const check = (): void => {
-        const answer = this.received.find((message) => message.id === id);
-        if (answer === undefined) this.socket.once('message', check);
-        else resolve(answer);
+        const received = this.received.find((message) => message.id === id);
+        if (received === undefined) this.socket.once('message', check);
+        else resolve(received);
       };
       check();
     });

@@ -8,7 +8,7 @@ import { wrongHttp } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
 
-export interface Seen {
+export interface RecordedRequest {
   /** Such as `POST /geth`. */
   readonly target: string;
   readonly session: unknown;
@@ -32,7 +32,7 @@ export async function startStandInGateway(pki: TestPki) {
   const standIn = {
     url: '',
     ca: pki.organization.certificatePem,
-    seen: [] as Seen[],
+    requests: [] as RecordedRequest[],
     /** Open WebSockets. Each responds to every call with `id-N`, where N is its index. */
     sockets: [] as WebSocket[],
     hasGethPath: true,
@@ -46,7 +46,7 @@ export async function startStandInGateway(pki: TestPki) {
   let sessions = 0;
   server.on('request', async (request, response) => {
     const target = `${request.method} ${request.url}`;
-    standIn.seen.push({ target, session: request.headers['quorum-session'], body: await text(request) });
+    standIn.requests.push({ target, session: request.headers['quorum-session'], body: await text(request) });
     if (request.url === '/geth' && !standIn.hasGethPath) return refuse(response, wrongHttp(404));
     const special = standIn.next.shift();
     if (special !== undefined) return special(response);
@@ -59,7 +59,7 @@ export async function startStandInGateway(pki: TestPki) {
   new WebSocketServer({ server }).on('connection', (socket) => {
     const result = `id-${standIn.sockets.push(socket) - 1}`;
     socket.on('message', (frame) => {
-      standIn.seen.push({ target: 'WebSocket', session: undefined, body: frame.toString() });
+      standIn.requests.push({ target: 'WebSocket', session: undefined, body: frame.toString() });
       socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame.toString()).id, result }));
     });
   });

@@ -13,13 +13,13 @@ export function gatewayPod({ kind, metadata: { name, namespace }, spec }: Untype
     component: isNode ? 'node' : 'signer',
     signer: isNode ? spec.signerRef?.name : name,
   });
-  const door = { name: 'door', image: 'registry.example/sidecar:1' };
+  const gateway = { name: 'door', image: 'registry.example/sidecar:1' };
   const geth = { name: 'geth', image: 'registry.example/quorum:1' };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: `${name}-0`, namespace: namespace!, labels },
-    spec: isNode ? { initContainers: [door], containers: [geth] } : { containers: [door] },
+    spec: isNode ? { initContainers: [gateway], containers: [geth] } : { containers: [gateway] },
     status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
   };
 }

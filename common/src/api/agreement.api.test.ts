@@ -6,7 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { installCrds } from '../../test/api-fixture.ts';
 import { ApiClient, type Manifest } from '../../test/api-server/api-client.ts';
 import { apiServer } from '../../test/api-server/worker-api-server.ts';
-import { arbitrary, places, replaced } from '../../test/arbitrary.ts';
+import { arbitrary, replaced, schemaPaths } from '../../test/arbitrary.ts';
 import { repository } from '../../test/programs/repository.ts';
 import { kindDefinitions, schemas } from './crd.ts';
 
@@ -36,11 +36,11 @@ test.each(kindDefinitions.map((definition) => [definition.resource.kind, definit
     const spec = fc
       .array(
         fc
-          .constantFrom(...places(schema))
-          .chain((place) =>
+          .constantFrom(...schemaPaths(schema))
+          .chain((field) =>
             fc
-              .option(arbitrary(place.schema), { nil: undefined, freq: 8 })
-              .map((value) => [place.path, value] as const),
+              .option(arbitrary(field.schema), { nil: undefined, freq: 8 })
+              .map((value) => [field.path, value] as const),
           ),
         { minLength: 1, maxLength: 3 },
       )

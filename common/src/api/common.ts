@@ -343,8 +343,8 @@ export const databaseRanges: Rule<WithPostgres> = {
 /**
  * Whether a NetworkPolicy would have to allow every address to reach a server. @param hostOrUrl host name or https URL
  */
-export function isOpenToAll(place: string, cidrs: readonly string[] | undefined): boolean {
-  return cidrs === undefined && !new RegExp(place.startsWith('https://') ? knownUrl : knownHost).test(place);
+export function isOpenToAll(hostOrUrl: string, cidrs: readonly string[] | undefined): boolean {
+  return cidrs === undefined && !new RegExp(hostOrUrl.startsWith('https://') ? knownUrl : knownHost).test(hostOrUrl);
 }
 
 export const conditionSchema = z.object({

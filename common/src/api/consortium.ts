@@ -30,7 +30,7 @@ import {
 import { type KindDefinition, nameRule } from './definition.ts';
 import { geth, networkId } from './geth.ts';
 import { customResources } from './kinds.ts';
-import { passedTransitionsStay, transitionRecords, transitionRules, transitions } from './transitions.ts';
+import { passedTransitionsImmutable, transitionRecords, transitionRules, transitions } from './transitions.ts';
 
 const SAFE = Number.MAX_SAFE_INTEGER;
 
@@ -623,7 +623,7 @@ export const consortiumDefinition: KindDefinition = {
     'A Consortium is one GoQuorum network: its genesis, consensus settings, organizations and validators. Each organization hosted in this cluster gets a namespace and a CA.',
   spec: consortiumSpec,
   status: consortiumStatus,
-  rules: [nameRule(CONSORTIUM_NAME_LENGTH), passedTransitionsStay, ...genesisIsFixed],
+  rules: [nameRule(CONSORTIUM_NAME_LENGTH), passedTransitionsImmutable, ...genesisIsFixed],
   columns: [
     { name: 'Chain', type: 'integer', jsonPath: '.spec.chainId', description: 'Chain ID of the network.' },
     {

@@ -69,7 +69,7 @@ describe('examples/invalid', () => {
     const path = join(examples, 'invalid', file);
     const expected = /^# expect: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1];
     expect(expected).toBeTruthy();
-    const steps = documents(path).map((manifest) => placed(manifest, file));
+    const steps = documents(path).map((manifest) => isolated(manifest, file));
     const wrong = steps.at(-1)!;
     if (steps.length === 1) {
       const reply = await api.create(wrong, { query: { dryRun: 'All' } });
@@ -86,7 +86,7 @@ describe('examples/invalid', () => {
 });
 
 /** Gives each example a unique name and this run's namespace, to avoid conflicts on a shared API server. */
-function placed(manifest: Manifest, file: string): Manifest {
+function isolated(manifest: Manifest, file: string): Manifest {
   const name = manifest.metadata.name === 'wrong' ? `w${unique}${hash(file)}` : manifest.metadata.name;
   const metadata = { ...manifest.metadata, name };
   if (metadata.namespace !== undefined) metadata.namespace = namespace;

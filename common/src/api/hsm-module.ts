@@ -37,14 +37,14 @@ const variable = rules(z.strictObject(variableFields), {
 export const DEFAULT_CONFIG_PATH = '/etc/quorum/hsm-config';
 
 /** Directories of the sidecar image and of the operator's volumes. /var/run and /var/lock are symlinks into /run. */
-const OUR_TREES = [
+const RESERVED_DIRECTORIES = [
   'app|bin|sbin|lib|lib64|dev|proc|sys',
   'etc/(quorum|ssl|passwd|group|hosts|hostname|resolv[.]conf|nsswitch[.]conf|ld[.]so[^/]*)',
   'run/(softhsm|secrets)',
   'usr/(bin|sbin|lib|lib64|local/(bin|lib))',
   'var/(run|lock|lib/quorum)',
 ].join('|');
-const SHADOWS = `^/(${OUR_TREES})(/|$)|^/(etc|run|tmp|usr|usr/local|var|var/lib)$`;
+const SHADOWS = `^/(${RESERVED_DIRECTORIES})(/|$)|^/(etc|run|tmp|usr|usr/local|var|var/lib)$`;
 const DOT_SEGMENT = '/[.][.]?(/|$)';
 
 /** A mount path that hides no files that the signer needs. */

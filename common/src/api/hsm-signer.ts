@@ -29,7 +29,7 @@ import { issuers } from './issuer.ts';
 import { customResources } from './kinds.ts';
 import { pod } from './pod.ts';
 import { policies, policyStatus } from './policies.ts';
-import { doorAccess } from './quorum-node.ts';
+import { gatewayAccess } from './quorum-node.ts';
 
 const SAME_TOKEN = 'that token holds the keys. Create a new HsmSigner to use another token';
 
@@ -189,7 +189,7 @@ const specShape = z.strictObject({
       "Where signing runs. Sidecar (default) signs in the nodes' pods. Deployment signs in separate pods, so that node pods cannot reach the HSM or the database.",
     ),
   rpc: z
-    .strictObject(doorAccess)
+    .strictObject(gatewayAccess)
     .prefault({})
     .describe("Access control and limits of the signer's own gateways, for placement Deployment."),
   pod: pod('the token and check Jobs, the provisioned Postgres and the gateways of placement Deployment'),

@@ -70,7 +70,7 @@ const window = rules(
   },
 );
 
-const whom = ['users', 'roles', 'everyone'] as const;
+const subjectFields = ['users', 'roles', 'everyone'] as const;
 
 export const policy = rules(
   z.strictObject({
@@ -142,7 +142,7 @@ export const policy = rules(
     message: 'must select who it applies to: set users, roles or both, or only everyone: true',
     check: (self) =>
       self.everyone === undefined
-        ? whom.some((field) => self[field] !== undefined)
+        ? subjectFields.some((field) => self[field] !== undefined)
         : self.users === undefined && self.roles === undefined,
   },
   {
@@ -154,11 +154,11 @@ export const policy = rules(
     rule: "self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)",
     message:
       'receivers, selectors, values, contractCreation and privateTransactions apply only to transactions: add eth_sendTransaction to methods, or remove these fields',
-    check: (self) => self.methods.some((method) => /Transaction$/.test(method)) || !saysOfTransactions(self),
+    check: (self) => self.methods.some((method) => /Transaction$/.test(method)) || !hasTransactionRules(self),
   },
 );
 
-function saysOfTransactions(self: PolicyFields): boolean {
+function hasTransactionRules(self: PolicyFields): boolean {
   const { receivers, selectors, maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay } = self;
   const given = [receivers, selectors, maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay];
   return given.some((field) => field !== undefined) || self.contractCreation || self.privateTransactions;

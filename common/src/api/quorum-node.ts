@@ -61,7 +61,7 @@ const limits = z
   .describe('Rate and size limits of the gateway.');
 
 /** Fields for a gateway's allowed clients, CORS origins and limits. */
-export const doorAccess = {
+export const gatewayAccess = {
   clients: listAtomic(z.array(client).max(64))
     .default([])
     .describe('Pods that may connect to the gateway. NetworkPolicies block other clients.'),
@@ -71,7 +71,7 @@ export const doorAccess = {
   limits,
 };
 
-const { clients, cors } = doorAccess;
+const { clients, cors } = gatewayAccess;
 
 const tracing = z
   .strictObject({

@@ -200,7 +200,7 @@ export const tesseraNodeSpec = rules(
 export const MAX_KEYS = 32;
 
 /** State of a boolean option of the running JVM. */
-const said = z.enum(['on', 'off', 'unsaid']);
+const flagState = z.enum(['on', 'off', 'unsaid']);
 
 const keyStatus = z.object({
   name: text(64).describe(
@@ -262,12 +262,12 @@ export const tesseraNodeStatus = z.object({
         .describe('Options of the running process that allow its heap to be dumped or read. Absent if there are none.'),
       coreLimitZero: z.boolean().optional().describe('RLIMIT_CORE of the running process is 0.'),
       coreFilterZero: z.boolean().optional().describe('coredump_filter of the running process is 0.'),
-      heapDumpOnOutOfMemory: said.describe('HeapDumpOnOutOfMemoryError.'),
-      coreDumpOnCrash: said.describe('CreateCoredumpOnCrash.'),
-      attachDisabled: said.describe(
+      heapDumpOnOutOfMemory: flagState.describe('HeapDumpOnOutOfMemoryError.'),
+      coreDumpOnCrash: flagState.describe('CreateCoredumpOnCrash.'),
+      attachDisabled: flagState.describe(
         'DisableAttachMechanism, which prevents tools from attaching to request a heap dump.',
       ),
-      perfData: said.describe('UsePerfData, which writes statistics about the process to a file.'),
+      perfData: flagState.describe('UsePerfData, which writes statistics about the process to a file.'),
     })
     .optional()
     .describe('Dump settings, as read from the running process.'),

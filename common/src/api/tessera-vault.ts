@@ -85,7 +85,7 @@ export const vault = rules(
 export type VaultKey = z.output<typeof vault>;
 
 /** Returns the vault's URL and the name of the secret that holds the private key. */
-export function vaultPlace({ hashicorp, azure, aws }: VaultKey): { readonly url: string; readonly secret: string } {
+export function vaultLocation({ hashicorp, azure, aws }: VaultKey): { readonly url: string; readonly secret: string } {
   if (hashicorp) return { url: hashicorp.url, secret: `${hashicorp.secretEngine}/${hashicorp.secretName}` };
   const other = azure
     ? { url: azure.url, secret: azure.privateKeyId }
@@ -96,7 +96,7 @@ export function vaultPlace({ hashicorp, azure, aws }: VaultKey): { readonly url:
 
 /** Describes the key's location and login for use in messages. */
 export function vaultAddress(vault: VaultKey): string {
-  const { url, secret } = vaultPlace(vault);
+  const { url, secret } = vaultLocation(vault);
   const { hashicorp, azure, aws } = vault;
   const credentials = (hashicorp ?? azure ?? aws)?.credentialsSecretRef.name;
   const login = hashicorp ? `AppRole at ${hashicorp.approlePath}, ` : '';

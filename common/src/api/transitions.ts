@@ -87,14 +87,14 @@ export const transitionRecords = listAtomic(
   .optional()
   .describe("The transitions in the nodes' chain configuration.");
 
-interface Declaring {
+interface SpecWithTransitions {
   readonly consensus: { readonly algorithm: string };
   readonly transitions?: readonly z.output<typeof transition>[] | undefined;
   readonly organizations: readonly { readonly name: string; readonly hosted: boolean }[];
 }
 
 /** Transition rules that depend on other fields of the Consortium's spec. */
-export const transitionRules: Rule<Declaring>[] = [
+export const transitionRules: Rule<SpecWithTransitions>[] = [
   {
     rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)",
     message:
@@ -138,7 +138,7 @@ const same =
  * Rule on the whole Consortium that makes passed transitions immutable. Status writes leave the spec unchanged and are
  * never blocked.
  */
-export const passedTransitionsStay = {
+export const passedTransitionsImmutable = {
   rule: `(${same}) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, ${kept})))`,
   message:
     'transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block',

@@ -27,9 +27,9 @@ test.each([
   ['h2c without a body', h2c, 0, 'request false 0'],
   ['websocket without Connection: Upgrade', { upgrade: 'websocket' }, 0, 'request false 0'],
   ['WebSocket', { connection: 'keep-alive, Upgrade', upgrade: 'WebSocket' }, 0, 'upgrade true'],
-])('an offer of %s reaches the right listener', async (_, headers, bytes, answer) => {
+])('an offer of %s reaches the right listener', async (_, headers, bytes, expected) => {
   const { port } = server.address() as AddressInfo;
   const outgoing = request({ host: '127.0.0.1', port, agent, method: bytes === 0 ? 'GET' : 'POST', headers });
   const [response] = (await once(outgoing.end('x'.repeat(bytes)), 'response')) as [IncomingMessage];
-  expect(await text(response)).toBe(answer);
+  expect(await text(response)).toBe(expected);
 });

@@ -3,10 +3,10 @@ import { memoize } from './memoize.ts';
 
 describe('memoize', () => {
   it('computes once for equal texts', () => {
-    const seen: string[] = [];
-    const length = memoize((text) => seen.push(text) && text.length);
+    const computedFor: string[] = [];
+    const length = memoize((text) => computedFor.push(text) && text.length);
     expect([length('ab'), length('ab'), length('abc')]).toEqual([2, 2, 3]);
-    expect(seen).toEqual(['ab', 'abc']);
+    expect(computedFor).toEqual(['ab', 'abc']);
   });
 
   it('caches undefined, but not exceptions', () => {
@@ -25,10 +25,10 @@ describe('memoize', () => {
   });
 
   it('evicts the oldest result when the limit is exceeded', () => {
-    const seen: string[] = [];
-    const echo = memoize((text) => seen.push(text), 2);
+    const computedFor: string[] = [];
+    const echo = memoize((text) => computedFor.push(text), 2);
     for (const text of ['a', 'b', 'c', 'b', 'a']) echo(text);
-    expect(seen).toEqual(['a', 'b', 'c', 'a']);
+    expect(computedFor).toEqual(['a', 'b', 'c', 'a']);
   });
 });
 
@@ -38,6 +38,6 @@ it('returns a seeded result without computing it', () => {
     computed += 1;
     return text.length;
   });
-  length.know('abc', 3);
+  length.seed('abc', 3);
   expect([length('abc'), length('de'), computed]).toEqual([3, 2, 1]);
 });

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 export interface Memoized<T> {
   (text: string): T;
   /** Caches a result that the caller already has. */
-  know(text: string, result: T): void;
+  seed(text: string, result: T): void;
 }
 
 /**
@@ -16,14 +16,14 @@ export function memoize<T>(compute: (text: string) => T, limit = 10_000): Memoiz
     if (results.size >= limit) results.delete(results.keys().next().value!);
     results.set(key, result);
   };
-  const remembering = (text: string) => {
+  const memoized = (text: string) => {
     const key = hash('sha256', text, 'base64');
     if (results.has(key)) return results.get(key)!;
     const result = compute(text);
     keep(key, result);
     return result;
   };
-  return Object.assign(remembering, {
-    know: (text: string, result: T) => keep(hash('sha256', text, 'base64'), result),
+  return Object.assign(memoized, {
+    seed: (text: string, result: T) => keep(hash('sha256', text, 'base64'), result),
   });
 }

@@ -75,7 +75,7 @@ export const objectNames = {
    */
   ptmTls: (node: string, hash?: string) => (hash ? `${node}-ptm-${hash}-tls` : `${node}-ptm-tls`),
   peers: (node: string) => `${node}-peers`,
-  doors: (signer: string) => `${signer}-doors`,
+  gateways: (signer: string) => `${signer}-doors`,
   issuers: (gateway: string) => `${gateway}-issuers`,
   pin: (signer: string) => `${signer}-pin`,
   token: (signer: string) => `${signer}-token`,

@@ -15,4 +15,4 @@ export interface StoreFindings {
 }
 
 /** Termination message of the Job that checks the backup destination. */
-export type LastLook = StoreFindings | { readonly error: string };
+export type StoreCheckResult = StoreFindings | { readonly error: string };

@@ -8,7 +8,7 @@ const listener = (defaultPort: number) =>
   z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
 
 /** Schema of `companion.json`, which the operator writes for the Tessera sidecar. */
-export const companionConfigSchema = z.strictObject({
+export const tesseraSidecarConfigSchema = z.strictObject({
   node: z.strictObject({
     name: z.string().min(1),
     namespace: z.string().min(1),
@@ -63,13 +63,13 @@ export const companionConfigSchema = z.strictObject({
     .prefault({}),
 });
 
-export type CompanionConfig = z.infer<typeof companionConfigSchema>;
+export type TesseraSidecarConfig = z.infer<typeof tesseraSidecarConfigSchema>;
 /** Content of companion.json before defaults are applied. */
-export type CompanionConfigInput = z.input<typeof companionConfigSchema>;
+export type TesseraSidecarConfigInput = z.input<typeof tesseraSidecarConfigSchema>;
 
 /** @throws Error naming each field that is missing or malformed */
-export function readCompanionConfig(path: string): CompanionConfig {
-  const parsed = companionConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
+export function readTesseraSidecarConfig(path: string): TesseraSidecarConfig {
+  const parsed = tesseraSidecarConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
   throw new Error(`${path} is not a valid Tessera sidecar configuration: ${problems.join('; ')}`);

@@ -117,7 +117,7 @@ const tessera = z.strictObject({
 });
 
 /** Another gateway of the organization, as listed in `doorsFile`. */
-const otherDoor = z.strictObject({
+const otherGateway = z.strictObject({
   name: z.string().min(1),
   url: z.url({ protocol: /^https$/ }),
   /** Name of that node's TesseraNode. If absent, the node accepts no private transactions. */
@@ -125,10 +125,10 @@ const otherDoor = z.strictObject({
 });
 
 /** Content of `doorsFile`. The gateway reloads it as nodes are added and removed. */
-export const otherDoorsSchema = z.strictObject({ doors: z.array(otherDoor).max(256) });
-export type OtherDoor = z.output<typeof otherDoor>;
+export const otherGatewaysSchema = z.strictObject({ doors: z.array(otherGateway).max(256) });
+export type OtherGateway = z.output<typeof otherGateway>;
 
-export const doorConfigSchema = z.strictObject({
+export const gatewayConfigSchema = z.strictObject({
   node: z.strictObject({
     name: z.string().min(1),
     namespace: z.string().min(1),
@@ -212,12 +212,12 @@ export const doorConfigSchema = z.strictObject({
 });
 
 /** The configuration with all defaults filled in. */
-export type DoorConfig = z.infer<typeof doorConfigSchema>;
+export type GatewayConfig = z.infer<typeof gatewayConfigSchema>;
 /** Content of door.json before defaults are applied. */
-export type DoorConfigInput = z.input<typeof doorConfigSchema>;
-export type SignerConfig = NonNullable<DoorConfig['signer']>;
+export type GatewayConfigInput = z.input<typeof gatewayConfigSchema>;
+export type SignerConfig = NonNullable<GatewayConfig['signer']>;
 export type DatabaseConfig = SignerConfig['database'];
-export type TesseraConfig = NonNullable<DoorConfig['tessera']>;
+export type TesseraConfig = NonNullable<GatewayConfig['tessera']>;
 
 /** An unusable configuration. The message names the file, the field and the remedy. */
 export class ConfigError extends Error {
@@ -225,8 +225,8 @@ export class ConfigError extends Error {
 }
 
 /** Validates a parsed configuration; `where` names it in errors. */
-export function parseDoorConfig(input: unknown, where: string): DoorConfig {
-  const result = doorConfigSchema.safeParse(input);
+export function parseGatewayConfig(input: unknown, where: string): GatewayConfig {
+  const result = gatewayConfigSchema.safeParse(input);
   if (result.success) return result.data;
   const faults = result.error.issues.map((issue) => `${issue.path.join('.') || '(top level)'}: ${issue.message}`);
   throw new ConfigError(
@@ -236,7 +236,7 @@ export function parseDoorConfig(input: unknown, where: string): DoorConfig {
 }
 
 /** Reads and validates door.json. Values of the file never appear in the error, only field names. */
-export function readDoorConfig(file: string): DoorConfig {
+export function readGatewayConfig(file: string): GatewayConfig {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
@@ -254,5 +254,5 @@ export function readDoorConfig(file: string): DoorConfig {
       `${file} is not JSON. The operator writes this file; delete the Secret to have it rewritten.`,
     );
   }
-  return parseDoorConfig(input, file);
+  return parseGatewayConfig(input, file);
 }

@@ -1,5 +1,5 @@
 /** Selects a process to collect evidence about: by uid and, if several processes share it, by command line. */
-export interface ProcessToProve {
+export interface ProcessSelector {
   /** Name of the container, as in the pod's spec. */
   readonly container: string;
   /** The container's uid. Each container in the operator's pods has its own. */
@@ -178,7 +178,7 @@ export interface TokenEvidence {
 }
 
 /** The gateway's handling of callers, probed from within the same pod. */
-export interface DoorEvidence {
+export interface GatewayEvidence {
   /** RFC 3339. */
   readonly time: string;
   readonly withoutToken: CallEvidence;
@@ -232,7 +232,7 @@ export interface BurstEvidence {
  * A database's response to a login with a user name and no credentials. `asksPassword` means that a password would be
  * accepted. `unreachable` includes a server that is starting or has no free connections.
  */
-export type DatabaseAnswer =
+export type DatabaseLoginResult =
   | { readonly outcome: 'admitted' | 'asksPassword' }
   | { readonly outcome: 'refused' | 'unreachable'; readonly error: string };
 
@@ -241,9 +241,9 @@ export interface DatabaseEvidence {
   /** RFC 3339. */
   readonly time: string;
   /** Login without TLS. */
-  readonly plaintext: DatabaseAnswer;
+  readonly plaintext: DatabaseLoginResult;
   /** Login with TLS but no client certificate. */
-  readonly withoutCertificate: DatabaseAnswer;
+  readonly withoutCertificate: DatabaseLoginResult;
 }
 
 /** Result of a connection attempt from the pod. */
@@ -276,7 +276,7 @@ export interface Evidence {
   /** Reported only by Tessera sidecars, and not by older ones. */
   readonly unixSockets?: readonly UnixSocketEvidence[];
   /** Reported only by gateways. */
-  readonly door?: DoorEvidence;
+  readonly door?: GatewayEvidence;
   /** Reported only by gateways. Refreshed every few minutes. */
   readonly burst?: BurstEvidence;
   /** Reported only by the sidecar of a Tessera that uses Postgres. Refreshed every few minutes. */
@@ -287,7 +287,7 @@ export interface Evidence {
  * Results of the ingress probe, a pod that no NetworkPolicy allows, as indices into its targets. Unlisted targets are
  * filtered.
  */
-export interface OutsiderFindings {
+export interface IngressProbeFindings {
   readonly open: readonly number[];
   readonly closed: readonly number[];
 }

@@ -33,7 +33,7 @@ export const issuersFileSchema = z.strictObject({
   ),
 });
 
-export type FollowedIssuer = z.output<typeof issuersFileSchema>['issuers'][number];
+export type IssuersFileEntry = z.output<typeof issuersFileSchema>['issuers'][number];
 
 /** Identifies one version of the file's text. */
 export const issuersVersion = (text: string): string => hash('sha256', text).slice(0, 16);

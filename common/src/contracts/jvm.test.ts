@@ -59,8 +59,8 @@ it.each([
   [['@/tmp/arguments'], '@'],
   // An option with a separate value argument does not end the JVM options.
   [['--add-opens', 'java.base/java.lang=ALL-UNNAMED', '-XX:-DisableAttachMechanism'], 'DisableAttachMechanism off'],
-])("reports that %j exposes the heap, without the option's value", (more, told) => {
-  expect(heapOpenings(['java', ...flags, ...more, '-jar', 'x.jar'])).toEqual([told]);
+])("reports that %j exposes the heap, without the option's value", (more, reported) => {
+  expect(heapOpenings(['java', ...flags, ...more, '-jar', 'x.jar'])).toEqual([reported]);
 });
 
 it('uses the last occurrence of a heap dump flag', () => {

@@ -5,20 +5,20 @@ import type { ProcessEvidence } from './evidence.ts';
  * `unsaid` means that the arguments do not set the flag. No other source exists, because Tessera's start command clears
  * the JVM's option variables.
  */
-export type Said = 'on' | 'off' | 'unsaid';
+export type FlagState = 'on' | 'off' | 'unsaid';
 
 /** `runtime: 'other'` means that the process is not a JVM (a stand-in), so nothing is known about heap dumps. */
 export interface JvmFacts {
   readonly runtime: 'java' | 'other' | 'absent';
   readonly pid?: number;
   /** `-XX:±HeapDumpOnOutOfMemoryError` */
-  readonly heapDumpOnOutOfMemory: Said;
+  readonly heapDumpOnOutOfMemory: FlagState;
   /** `-XX:±CreateCoredumpOnCrash` */
-  readonly coreDumpOnCrash: Said;
+  readonly coreDumpOnCrash: FlagState;
   /** `-XX:±DisableAttachMechanism`: blocks jcmd and jmap, which dump the heap on demand. */
-  readonly attachDisabled: Said;
+  readonly attachDisabled: FlagState;
   /** `-XX:±UsePerfData`: writes process statistics to a file in /tmp. */
-  readonly perfData: Said;
+  readonly perfData: FlagState;
   /** `-XX:ErrorFile=`: where a crash would write registers and stacks. */
   readonly errorFile?: string;
   /** See heapOpenings. Absent if the process is not a JVM. */
@@ -29,7 +29,7 @@ export interface JvmFacts {
   readonly coreFilterZero?: boolean;
 }
 
-const NOTHING = {
+const UNSET_FLAGS = {
   heapDumpOnOutOfMemory: 'unsaid',
   coreDumpOnCrash: 'unsaid',
   attachDisabled: 'unsaid',
@@ -40,23 +40,23 @@ const NOTHING = {
 export function jvmFacts(processes: readonly ProcessEvidence[]): JvmFacts {
   const java = processes.find(({ command }) => isJava(command));
   const process = java ?? processes[0];
-  if (process === undefined) return { runtime: 'absent', ...NOTHING };
+  if (process === undefined) return { runtime: 'absent', ...UNSET_FLAGS };
   const { pid, coreLimit, coredumpFilter } = process;
   const kernel = {
     pid,
     ...(coreLimit === undefined ? {} : { coreLimitZero: coreLimit.soft === 0 && coreLimit.hard === 0 }),
     ...(coredumpFilter === undefined ? {} : { coreFilterZero: /^0+$/.test(coredumpFilter) }),
   };
-  if (java === undefined) return { runtime: 'other', ...kernel, ...NOTHING };
+  if (java === undefined) return { runtime: 'other', ...kernel, ...UNSET_FLAGS };
   const options = optionsOf(java.command);
   const errorFile = options.flatMap((option) => /^-XX:ErrorFile=(.*)$/.exec(option)?.[1] ?? []).at(-1);
   return {
     runtime: 'java',
     ...kernel,
-    heapDumpOnOutOfMemory: said(options, 'HeapDumpOnOutOfMemoryError'),
-    coreDumpOnCrash: said(options, 'CreateCoredumpOnCrash'),
-    attachDisabled: said(options, 'DisableAttachMechanism'),
-    perfData: said(options, 'UsePerfData'),
+    heapDumpOnOutOfMemory: flagState(options, 'HeapDumpOnOutOfMemoryError'),
+    coreDumpOnCrash: flagState(options, 'CreateCoredumpOnCrash'),
+    attachDisabled: flagState(options, 'DisableAttachMechanism'),
+    perfData: flagState(options, 'UsePerfData'),
     heapOpenedBy: heapOpenings(java.command),
     ...(errorFile === undefined ? {} : { errorFile }),
   };
@@ -67,7 +67,7 @@ export function isJava(command: readonly string[]): boolean {
 }
 
 /** Flag states that keep the heap inside the process. They must be explicit, because the JVM's defaults can change. */
-const CLOSED: Readonly<Record<string, Said>> = {
+const REQUIRED_FLAGS: Readonly<Record<string, FlagState>> = {
   HeapDumpOnOutOfMemoryError: 'off',
   CreateCoredumpOnCrash: 'off',
   // Blocks jcmd and jmap.
@@ -75,13 +75,13 @@ const CLOSED: Readonly<Record<string, Said>> = {
 };
 
 /** Dump flags that are off by default, so only an explicit `+` is reported. */
-const DUMPING = ['HeapDumpBeforeFullGC', 'HeapDumpAfterFullGC'];
+const DUMP_FLAGS = ['HeapDumpBeforeFullGC', 'HeapDumpAfterFullGC'];
 
 /**
  * Options that expose the heap regardless of other flags. Each pattern matches only the option's name, so that values
  * are never reported.
  */
-const OPENING: readonly RegExp[] = [
+const HEAP_EXPOSING_OPTIONS: readonly RegExp[] = [
   // Commands that the JVM runs on failure, which could copy its memory.
   /^-XX:On(OutOfMemory)?Error(?==.)/,
   // JMX, whose HotSpotDiagnostic bean dumps the heap on request.
@@ -101,12 +101,14 @@ const OPENING: readonly RegExp[] = [
  */
 export function heapOpenings(command: readonly string[]): string[] {
   const options = optionsOf(command);
-  const open = Object.entries(CLOSED).flatMap(([flag, wanted]) => {
-    const found = said(options, flag);
+  const open = Object.entries(REQUIRED_FLAGS).flatMap(([flag, wanted]) => {
+    const found = flagState(options, flag);
     return found === wanted ? [] : [`${flag} ${found}`];
   });
-  const dumping = DUMPING.filter((flag) => said(options, flag) === 'on').map((flag) => `${flag} on`);
-  const opening = options.flatMap((option) => OPENING.flatMap((pattern) => pattern.exec(option)?.[0] ?? []));
+  const dumping = DUMP_FLAGS.filter((flag) => flagState(options, flag) === 'on').map((flag) => `${flag} on`);
+  const opening = options.flatMap((option) =>
+    HEAP_EXPOSING_OPTIONS.flatMap((pattern) => pattern.exec(option)?.[0] ?? []),
+  );
   return [...open, ...dumping, ...new Set(opening)];
 }
 
@@ -140,7 +142,7 @@ function optionsOf(command: readonly string[]): string[] {
 }
 
 /** Returns a flag's state. The last occurrence wins. */
-function said(options: readonly string[], flag: string): Said {
+function flagState(options: readonly string[], flag: string): FlagState {
   const found = options.flatMap((option) => new RegExp(`^-XX:([+-])${flag}$`).exec(option)?.[1] ?? []).at(-1);
   return found === undefined ? 'unsaid' : found === '+' ? 'on' : 'off';
 }

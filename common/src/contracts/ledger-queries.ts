@@ -1,9 +1,9 @@
-export const QUESTIONS = ['accounts', 'nodes', 'rates', 'contracts', 'connections', 'consensus'] as const;
+export const LEDGER_QUERIES = ['accounts', 'nodes', 'rates', 'contracts', 'connections', 'consensus'] as const;
 
-export type Question = (typeof QUESTIONS)[number];
+export type LedgerQueryName = (typeof LEDGER_QUERIES)[number];
 
-export interface Answer {
-  question: Question;
+export interface LedgerQueryResult {
+  question: LedgerQueryName;
   organization: string;
   /** Time range, RFC 3339. Defaults to the beginning and to now. */
   since?: string;

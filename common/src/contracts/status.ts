@@ -3,7 +3,7 @@ import type { DnsStatus } from './dns.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 
 /** Replicas of the signer's Postgres. */
-export interface ReplicationSeen {
+export interface ReplicationObservation {
   /** RFC 3339. */
   time: string;
   /** Number of connected replicas, in any state. */
@@ -45,9 +45,9 @@ export interface SignerStatus {
   /** The database that the running process uses. Absent from an older sidecar. */
   database?: { kind: 'embedded' } | { kind: 'postgres'; host: string };
   /** Absent for an embedded database, or if there is no recent observation. */
-  replication?: ReplicationSeen;
+  replication?: ReplicationObservation;
   /** Absent without a service token, and from an older sidecar. */
-  separation?: SeparationSeen;
+  separation?: SeparationObservation;
   /** Absent if no policy file is configured. */
   policies?: PolicyFileStatus;
   /** The most recent error, without secrets. */
@@ -137,7 +137,7 @@ export interface PolicyFileStatus {
 }
 
 /** Whether the service login can sign for accounts. `shared` names the accounts that it signed for. */
-export type SeparationSeen =
+export type SeparationObservation =
   | { state: 'separate' }
   | { state: 'shared'; accounts: string[] }
   | { state: 'unchecked'; problem: string };

@@ -15,14 +15,14 @@ const publicKey = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'must be 32 bytes in 
  * unready gateways, because a node is not ready until its Tessera is. Each address is tried in turn. A gateway must
  * present a certificate from the organization's CA with role node or signer; its host name is not checked.
  */
-const doors = z
+const gateways = z
   .array(z.url({ protocol: /^https$/ }))
   .min(1)
   .max(64);
 
 const key = z.discriminatedUnion('source', [
   /** A sealed key file (`sealedKeySchema`), which the signer's gateways decrypt. */
-  z.strictObject({ name, publicKey, source: z.literal('hsmSealed'), sealedFile: file, doors }),
+  z.strictObject({ name, publicKey, source: z.literal('hsmSealed'), sealedFile: file, doors: gateways }),
   /** Development: an unlocked Tessera key file or 32 bytes in base64, from a plain Secret. */
   z.strictObject({ name, publicKey, source: z.literal('secretRef'), privateKeyFile: file }),
 ]);

@@ -29,7 +29,7 @@ const HEADER = [
   ...['*difficulty', '*number', '*gasLimit', '*gasUsed', '*timestamp', 'extraData', 'mixHash', 'nonce'],
 ] as const;
 /** Header fields from London onwards. GoQuorum does not have them, but other clients do. */
-const LATER = [
+const POST_LONDON_FIELDS = [
   ...['*baseFeePerGas', 'withdrawalsRoot', '*blobGasUsed', '*excessBlobGas', 'parentBeaconBlockRoot', 'requestsHash'],
 ] as const;
 
@@ -51,7 +51,7 @@ export function blockRlp(block: RpcBlock): string {
 }
 
 function headerFields(block: RpcBlock): string[] {
-  const later = LATER.filter((field) => block[field.replace('*', '')] !== undefined);
+  const later = POST_LONDON_FIELDS.filter((field) => block[field.replace('*', '')] !== undefined);
   return [...HEADER, ...later].map((field) => {
     const value = block[field.replace('*', '')] as string | undefined;
     if (value === undefined) throw new BlockMismatch(`block ${Number(block.number)} has no ${field.replace('*', '')}`);

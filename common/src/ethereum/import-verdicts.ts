@@ -11,7 +11,7 @@ import { validatorContract } from './genesis-validators.ts';
 import type { DecodeNotes, Rejection } from './go-json.ts';
 import type { JsonObject } from './json-members.ts';
 import { timingVerdicts } from './timing-verdicts.ts';
-import { turnsAlike } from './turns.ts';
+import { isProposerOrderStable } from './turns.ts';
 import { fatal, type GenesisVerdict, risky, safe } from './verdict.ts';
 
 export type { GenesisVerdict };
@@ -39,7 +39,7 @@ export const UNSUPPORTED = {
 } as const;
 
 /** Assesses a parsed genesis.json. `config`, `algorithm` and `validators` must come from `document`. */
-export function verdictsOf(
+export function assessGenesis(
   document: JsonObject,
   config: JsonObject,
   algorithm: EffectiveConfiguration['algorithm'],
@@ -97,7 +97,7 @@ function validatorVerdicts(
   }
   if (!validators?.length) return [fatal('extraData', `it contains no ${algorithm} validators, so nodes never seal`)];
   return [
-    algorithm === 'IBFT' || turnsAlike(validators)
+    algorithm === 'IBFT' || isProposerOrderStable(validators)
       ? safe('extraData', `${validators.length} validators`)
       : risky(
           'extraData',

@@ -4,7 +4,7 @@ import { cleanGenesis } from './genesis-file.ts';
 import { canonicalJson, sha256Hex } from './genesis-json.ts';
 import { DEFAULT_GAS_LIMIT } from './genesis-schema.ts';
 import { genesisValidators } from './genesis-validators.ts';
-import { type GenesisFlags, type GenesisVerdict, verdictsOf } from './import-verdicts.ts';
+import { assessGenesis, type GenesisFlags, type GenesisVerdict } from './import-verdicts.ts';
 import { isObject, type JsonObject, member } from './json-members.ts';
 
 export { validatorsInExtraData } from './genesis-validators.ts';
@@ -73,7 +73,7 @@ function parse(text: string, flags: GenesisFlags): ImportedGenesis | InvalidGene
     validators: validators ?? [],
     consensus: effective.consensus,
     effective,
-    verdicts: verdictsOf(strict, config, effective.algorithm, validators, flags),
+    verdicts: assessGenesis(strict, config, effective.algorithm, validators, flags),
   };
 }
 

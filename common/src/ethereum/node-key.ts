@@ -29,7 +29,7 @@ export interface NodeKey extends NodeIdentity {
  * rarely proposes. Without lowercase letters in the first four digits the orders agree, unless two addresses share
  * those digits (one pair in 65,536).
  */
-function sortsAlike(address: string): boolean {
+function sortsConsistently(address: string): boolean {
   return !/[a-f]/.test(getAddress(address).slice(2, 6));
 }
 
@@ -37,9 +37,9 @@ function sortsAlike(address: string): boolean {
 export function generateNodeKey(): NodeKey {
   for (;;) {
     const key = randomNodeKey();
-    if (!sortsAlike(key.address)) continue;
+    if (!sortsConsistently(key.address)) continue;
     const { nodekey, ...identity } = key;
-    nodeIdentity.know(nodekey, identity);
+    nodeIdentity.seed(nodekey, identity);
     return key;
   }
 }

@@ -1,7 +1,7 @@
 import { encodeRlp } from 'ethers';
 import { describe, expect, it } from 'vitest';
 import { extraData } from './genesis.ts';
-import { type Proposal, roundOf, turnsAlike, turnsSettled } from './turns.ts';
+import { isProposerOrderSettled, isProposerOrderStable, type Proposal, roundOf } from './turns.ts';
 
 // Checksummed, these are 0xA561…, 0xc396…, 0xd41c… and 0xDbc2…. Restarted validators sort 0xDbc2… second.
 const [a, c, d, D] = [
@@ -20,7 +20,7 @@ describe('the proposer order', () => {
     ['is stable when digits decide the sort', ['0x7e5f4552091a69125d5dfcb7b8c2659029395bdf', a, c], true],
     ['is stable when the two orders are rotations of each other', [c, D], true],
   ])('%s', (_, validators, alike) => {
-    expect(turnsAlike(validators)).toBe(alike);
+    expect(isProposerOrderStable(validators)).toBe(alike);
   });
 
   // Proposer sequences recorded from GoQuorum 24.4.1.
@@ -32,11 +32,11 @@ describe('the proposer order', () => {
     ['all validators were restarted and one is down', blocks(a, D, c, [a, 1], D, c), true],
     ['the blocks have no round numbers', [{ proposer: a }, { proposer: c }], true],
   ])('is classified as settled or not when %s', (_, proposals, settled) => {
-    expect(turnsSettled(four, proposals)).toBe(settled);
+    expect(isProposerOrderSettled(four, proposals)).toBe(settled);
   });
 
   it('is always settled if both orders give the same turns', () => {
-    expect(turnsSettled([a, c], blocks(a, c))).toBe(true);
+    expect(isProposerOrderSettled([a, c], blocks(a, c))).toBe(true);
   });
 
   it('reads the round from QBFT extraData only', () => {

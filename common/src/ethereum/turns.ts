@@ -35,7 +35,7 @@ function turn(order: readonly string[], before: string, round: number): string |
 }
 
 /** Whether both orders give the same turns, so that restarts do not matter. */
-export function turnsAlike(validators: readonly string[]): boolean {
+export function isProposerOrderStable(validators: readonly string[]): boolean {
   const { firstRun, laterRuns } = ordersOf(validators);
   return firstRun.every((before) => turn(firstRun, before, 0) === turn(laterRuns, before, 0));
 }
@@ -45,8 +45,8 @@ export function turnsAlike(validators: readonly string[]): boolean {
  * orders differ and no block shows this, a restarted validator that proposes nothing may still be healthy.
  * @param proposals of consecutive blocks
  */
-export function turnsSettled(validators: readonly string[], proposals: readonly Proposal[]): boolean {
-  if (turnsAlike(validators) || proposals.some(({ round }) => round === undefined)) return true;
+export function isProposerOrderSettled(validators: readonly string[], proposals: readonly Proposal[]): boolean {
+  if (isProposerOrderStable(validators) || proposals.some(({ round }) => round === undefined)) return true;
   const { firstRun, laterRuns } = ordersOf(validators);
   return proposals.slice(1).some(({ proposer, round = 0 }, index) => {
     const before = proposals[index]!.proposer;

@@ -70,7 +70,7 @@ export function publicKeyInfo(publicKey: KeyObject): asn.SubjectPublicKeyInfo {
 }
 
 /** Extensions of a CA that may issue only leaf certificates. */
-export function authorityExtensions(): asn.Extension[] {
+export function caExtensions(): asn.Extension[] {
   return [
     extension(asn.id_ce_basicConstraints, new asn.BasicConstraints({ cA: true, pathLenConstraint: 0 }), true),
     extension(asn.id_ce_keyUsage, new asn.KeyUsage(asn.KeyUsageFlags.keyCertSign | asn.KeyUsageFlags.cRLSign), true),

@@ -8,9 +8,9 @@ import {
 } from 'node:crypto';
 import { promisify } from 'node:util';
 import {
-  authorityExtensions,
   authorityKeyIdentifier,
   type CertificateFields,
+  caExtensions,
   distinguishedName,
   fieldsOf,
   leafExtensions,
@@ -24,7 +24,7 @@ export const DAY_MS = 86_400_000;
 export const CLOCK_SKEW_MS = 5 * 60_000;
 
 /** A CA. `keyPem` is its private key (PKCS#8). */
-export interface Authority {
+export interface Ca {
   readonly certificatePem: string;
   readonly keyPem: string;
 }
@@ -81,15 +81,10 @@ function validity(now: Date, days: number): { notBefore: Date; notAfter: Date } 
  * @param options.unit distinguishes the CA from its predecessor, which has the same common name and stays trusted
  * during a rotation
  */
-export async function createAuthority(options: {
-  commonName: string;
-  unit?: string;
-  now: Date;
-  days: number;
-}): Promise<Authority> {
+export async function createCa(options: { commonName: string; unit?: string; now: Date; days: number }): Promise<Ca> {
   const name = distinguishedName(options.commonName, options.unit === undefined ? [] : [['OU', options.unit]]);
   const { privateKey, keyPem, subjectPublicKeyInfo } = await generateKeys();
-  const extensions = [...authorityExtensions(), subjectKeyIdentifier(subjectPublicKeyInfo)];
+  const extensions = [...caExtensions(), subjectKeyIdentifier(subjectPublicKeyInfo)];
   const fields = { issuer: name, subject: name, subjectPublicKeyInfo, extensions };
   return { certificatePem: signCertificate(fields, validity(options.now, options.days), privateKey), keyPem };
 }
@@ -99,10 +94,10 @@ export async function createAuthority(options: {
  * @throws Error when the CA's key or certificate is unreadable, the two do not match, or the CA has expired
  */
 export async function issueCertificate(
-  options: CertificateSubject & { authority: Authority; now: Date; days: number },
+  options: CertificateSubject & { ca: Ca; now: Date; days: number },
 ): Promise<IssuedCertificate> {
-  const authority = usableAuthority(options.authority);
-  const { certificate, key } = authority;
+  const ca = cachedCa(options.ca);
+  const { certificate, key } = ca;
   if (certificate.validToDate <= options.now) {
     throw new Error(
       `CA "${certificate.subject}" expired at ${certificate.validToDate.toISOString()} and cannot issue certificates`,
@@ -115,11 +110,11 @@ export async function issueCertificate(
   const purposes = options.usages.map((usage) => USAGE_OID[usage]);
   const extensions = leafExtensions(purposes, options);
   const { keyPem, subjectPublicKeyInfo } = await generateKeys(options.keyKind);
-  authority.fields ??= fieldsOf(certificate);
-  extensions.push(subjectKeyIdentifier(subjectPublicKeyInfo), authorityKeyIdentifier(authority.fields));
+  ca.fields ??= fieldsOf(certificate);
+  extensions.push(subjectKeyIdentifier(subjectPublicKeyInfo), authorityKeyIdentifier(ca.fields));
   const period = validity(options.now, options.days);
   if (period.notAfter > certificate.validToDate) period.notAfter = certificate.validToDate;
-  const fields = { issuer: authority.fields.subject, subject, subjectPublicKeyInfo, extensions };
+  const fields = { issuer: ca.fields.subject, subject, subjectPublicKeyInfo, extensions };
   return { certificatePem: signCertificate(fields, period, key), keyPem };
 }
 
@@ -127,15 +122,15 @@ export async function issueCertificate(
  * Checks that the certificate is a CA and that the key matches it.
  * @throws Error that names the problem and quotes no key
  */
-export function checkAuthority(authority: Authority): void {
-  usableAuthority(authority);
+export function checkCa(ca: Ca): void {
+  cachedCa(ca);
 }
 
 export function pemBytes(text: string): Uint8Array<ArrayBuffer> {
   return new Uint8Array(Buffer.from(text.replace(/-----[A-Z ]+-----|\s/g, ''), 'base64'));
 }
 
-interface UsableAuthority {
+interface ParsedCa {
   readonly certificate: NodeCertificate;
   readonly key: KeyObject;
   /** Decoded when the first leaf is issued. */
@@ -146,28 +141,28 @@ interface UsableAuthority {
  * Parsed CAs, keyed by a hash of their PEM. A CA issues for many nodes in a row, so the cache is kept only for
  * RECENT_MS.
  */
-const recent = new Map<string, UsableAuthority>();
+const recent = new Map<string, ParsedCa>();
 const RECENT_MS = 10_000;
 
-function usableAuthority({ certificatePem, keyPem }: Authority): UsableAuthority {
+function cachedCa({ certificatePem, keyPem }: Ca): ParsedCa {
   const name = hash('sha256', `${certificatePem}\n${keyPem}`);
   const known = recent.get(name);
   if (known) return known;
-  const checked = checkedAuthority({ certificatePem, keyPem });
+  const checked = parseCa({ certificatePem, keyPem });
   if (recent.size === 0) setTimeout(() => recent.clear(), RECENT_MS).unref();
   recent.set(name, checked);
   return checked;
 }
 
-function checkedAuthority(authority: Authority): UsableAuthority {
+function parseCa(ca: Ca): ParsedCa {
   let certificate: NodeCertificate;
   try {
-    certificate = new NodeCertificate(authority.certificatePem);
+    certificate = new NodeCertificate(ca.certificatePem);
   } catch {
     throw new Error('tls.crt of the CA is not a PEM certificate');
   }
   if (!certificate.ca) throw new Error('tls.crt of the CA cannot issue certificates: it lacks the CA basic constraint');
-  const key = keyOf(certificate, authority.keyPem);
+  const key = keyOf(certificate, ca.keyPem);
   if (!key) throw new Error('tls.key of the CA is not a PKCS#8 PEM key, or does not match tls.crt');
   return { certificate, key };
 }

@@ -71,21 +71,21 @@ describe('KubeClient', () => {
   ])('retries after %s', async (_, fault) => {
     const { client, proxy } = await faulty((count) => (count < 2 ? fault : undefined));
     await client.list(NAMESPACES);
-    expect(proxy.seen).toHaveLength(3);
+    expect(proxy.requests).toHaveLength(3);
   });
 
   it('retries a GET up to five times after a connection reset, but never a POST', async () => {
     const { client, proxy } = await faulty(() => ({ kind: 'reset' }));
     await expect(client.create(CONFIGMAPS, map('default', 'x'))).rejects.toBeInstanceOf(KubeConnectionError);
-    expect(proxy.seen).toHaveLength(1);
+    expect(proxy.requests).toHaveLength(1);
     await expect(client.get(CONFIGMAPS, { namespace: 'default', name: 'x' })).rejects.toThrow(/^GET \/api\/v1/);
-    expect(proxy.seen).toHaveLength(6);
+    expect(proxy.requests).toHaveLength(6);
   });
 
   it('does not retry a 500 without Retry-After', async () => {
     const { client, proxy } = await faulty(() => ({ kind: 'answer', status: 500 }));
     await expect(client.list(NAMESPACES)).rejects.toMatchObject({ code: 500 });
-    expect(proxy.seen).toHaveLength(1);
+    expect(proxy.requests).toHaveLength(1);
   });
 
   it('aborts a request at its timeout or when the caller aborts', async () => {

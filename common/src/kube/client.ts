@@ -14,11 +14,11 @@ import { type AccessSource, clusterAccess } from './credentials.ts';
 import { deadline, sleep } from './deadline.ts';
 import { KubeApiError, KubeConnectionError } from './errors.ts';
 import { KubeMetrics } from './metrics.ts';
-import { collectionPath, needNamespace, objectPath, withQuery } from './paths.ts';
+import { collectionPath, objectPath, requireNamespace, withQuery } from './paths.ts';
 import { apiError } from './refusal.ts';
 import { retryDelay } from './retry.ts';
 import type { ServerClock } from './server-clock.ts';
-import { type Answer, type Method, Transport, textOf } from './transport.ts';
+import { type HttpResponse, type Method, Transport, textOf } from './transport.ts';
 import { apiVersionOf, type Key, type KubeList, type KubeObject, keyOf, type ResourceType } from './types.ts';
 import { readWatch } from './watch-stream.ts';
 
@@ -100,7 +100,7 @@ export class KubeClient {
     const { fieldManager, dryRun, ...request } = options;
     return this.send<T>({
       method: 'POST',
-      path: collectionPath(type, needNamespace(type, object.metadata)),
+      path: collectionPath(type, requireNamespace(type, object.metadata)),
       query: { fieldManager, dryRun: dryRun === true ? 'All' : undefined, fieldValidation: 'Strict' },
       body: object,
       ...request,
@@ -191,7 +191,7 @@ export class KubeClient {
       life.touch();
       // From here on, only the caller's signal and the idle timeout abort the watch.
       try {
-        yield* readWatch<T>(response.body, name, { heard: () => life.touch(), signal });
+        yield* readWatch<T>(response.body, name, { onData: () => life.touch(), signal });
       } catch (error) {
         // An idle timeout is no error: the server may send no bookmarks for an inactive kind. A real failure shows when
         // the next watch opens.
@@ -281,7 +281,7 @@ export class KubeClient {
     }
   }
 
-  async #counted(method: Method, send: () => Promise<Answer>): Promise<Answer> {
+  async #counted(method: Method, send: () => Promise<HttpResponse>): Promise<HttpResponse> {
     try {
       const response = await send();
       this.metrics.requests.inc({ code: String(response.statusCode), method, host: this.#transport.host });

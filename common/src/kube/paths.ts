@@ -13,11 +13,11 @@ export function objectPath(type: ResourceType, key: Key): string {
   if (!key.name) {
     throw new Error(`A request for a single object of ${typeName(type)} needs a name.`);
   }
-  return `${collectionPath(type, needNamespace(type, key))}/${encodeURIComponent(key.name)}`;
+  return `${collectionPath(type, requireNamespace(type, key))}/${encodeURIComponent(key.name)}`;
 }
 
 /** @throws Error when the type is namespaced and the key has no namespace */
-export function needNamespace(type: ResourceType, key: { name: string; namespace?: string }): string | undefined {
+export function requireNamespace(type: ResourceType, key: { name: string; namespace?: string }): string | undefined {
   if (type.namespaced && !key.namespace) {
     throw new Error(`${type.kind} '${key.name}' needs a namespace: ${typeName(type)} are namespaced.`);
   }

@@ -1,6 +1,6 @@
 import { KubeApiError, type StatusDetails } from './errors.ts';
 import { withoutSecretValues } from './redact.ts';
-import { type Answer, textOf } from './transport.ts';
+import { type HttpResponse, textOf } from './transport.ts';
 
 const SECRET_WRITE = /^(POST|PUT|PATCH|DELETE) \/api\/v1\/namespaces\/[^/]+\/secrets(\/|$)/;
 
@@ -8,7 +8,7 @@ const SECRET_WRITE = /^(POST|PUT|PATCH|DELETE) \/api\/v1\/namespaces\/[^/]+\/sec
  * Builds the error for a failed response from the API server or a proxy, with Secret values redacted.
  * @param sent the request body
  */
-export async function apiError(response: Answer, request: string, sent?: unknown): Promise<KubeApiError> {
+export async function apiError(response: HttpResponse, request: string, sent?: unknown): Promise<KubeApiError> {
   const code = response.statusCode;
   const text = await textOf(response).catch(() => '');
   const header = Number(response.headers['retry-after']);

@@ -25,11 +25,13 @@ export function retryDelay(error: unknown, method: Method, attempt: number, rand
   }
   const backoff = 100 * 2 ** (attempt - 1) * (0.5 + random());
   if (error instanceof KubeApiError) {
-    const told = error.retryAfterSeconds;
+    const retryAfter = error.retryAfterSeconds;
     if (error.code === 429) {
-      return told === undefined ? backoff : Math.min(told * 1000, MAX_RETRY_AFTER_MS) + backoff;
+      return retryAfter === undefined ? backoff : Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + backoff;
     }
-    return error.code >= 500 && told !== undefined ? Math.min(told * 1000, MAX_RETRY_AFTER_MS) + backoff : undefined;
+    return error.code >= 500 && retryAfter !== undefined
+      ? Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + backoff
+      : undefined;
   }
   if (error instanceof KubeConnectionError) {
     const code = errorCode(error.cause);

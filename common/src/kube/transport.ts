@@ -22,14 +22,14 @@ export interface SendOptions {
 }
 
 /** The fields that undici responses and HTTP/2 streams have in common. */
-export interface Answer {
+export interface HttpResponse {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Readable;
 }
 
 /** Reads the remaining response body as text. */
-export function textOf({ body }: Answer): Promise<string> {
+export function textOf({ body }: HttpResponse): Promise<string> {
   // undici's `text()` is twice as fast as the generic stream consumer.
   return 'text' in body && typeof body.text === 'function' ? body.text() : text(body);
 }
@@ -65,7 +65,7 @@ export class Transport {
     return this.#host;
   }
 
-  async send(options: SendOptions): Promise<Answer> {
+  async send(options: SendOptions): Promise<HttpResponse> {
     for (let fresh = false; ; fresh = true) {
       const pending = this.#access.current(fresh);
       const access = await (options.untimed?.(pending) ?? pending);
@@ -86,7 +86,7 @@ export class Transport {
     await Promise.all([pool?.requests.destroy(), pool?.singles.destroy()]);
   }
 
-  async #sendOnce(options: SendOptions, access: ApiServerAccess): Promise<Answer> {
+  async #sendOnce(options: SendOptions, access: ApiServerAccess): Promise<HttpResponse> {
     options.signal.throwIfAborted();
     const pool = this.#poolFor(access);
     const headers: Record<string, string> = {

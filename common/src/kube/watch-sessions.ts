@@ -16,7 +16,7 @@ const STREAM_WINDOW = 256 * 1024;
 const CONNECTION_WINDOW = 8 * 1024 * 1024;
 
 /** A response whose body is still streaming. */
-export interface StreamingAnswer {
+export interface StreamingResponse {
   readonly statusCode: number;
   readonly headers: Readonly<IncomingHttpHeaders>;
   readonly body: ClientHttp2Stream;
@@ -56,8 +56,8 @@ export class WatchSessions {
     path: string,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ): Promise<StreamingAnswer | undefined> {
-    const session = await this.#place();
+  ): Promise<StreamingResponse | undefined> {
+    const session = await this.#reserveStream();
     if (session === undefined) {
       return undefined;
     }
@@ -97,7 +97,7 @@ export class WatchSessions {
   }
 
   /** Reserves a stream on a connection with a free slot. Counts it at once because callers run concurrently. */
-  async #place(): Promise<Session | undefined> {
+  async #reserveStream(): Promise<Session | undefined> {
     for (;;) {
       if (this.#unavailable) {
         return undefined;
@@ -130,7 +130,7 @@ export class WatchSessions {
     // Each stream reports its own error.
     http.on('error', () => {});
     http.once('goaway', () => http.close());
-    await greeted(http);
+    await waitForSettings(http);
     http.setLocalWindowSize(CONNECTION_WINDOW);
     const alive = setInterval(() => ping(http), PING_EVERY_MS).unref();
     http.once('close', () => {
@@ -143,7 +143,7 @@ export class WatchSessions {
 }
 
 /** Waits for the server's settings, which contain its stream limit. Streams beyond the limit would hang. */
-function greeted(http: ClientHttp2Session): Promise<void> {
+function waitForSettings(http: ClientHttp2Session): Promise<void> {
   return new Promise((resolve, reject) => {
     const late = setTimeout(() => http.destroy(), CONNECT_MS);
     http.once('remoteSettings', () => {

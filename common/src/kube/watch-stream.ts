@@ -19,12 +19,12 @@ interface StatusObject {
 export async function* readWatch<T extends KubeObject>(
   body: Readable,
   request: string,
-  { heard, signal }: { heard: () => void; signal: AbortSignal | undefined },
+  { onData, signal }: { onData: () => void; signal: AbortSignal | undefined },
 ): AsyncGenerator<WatchEvent<T>, void, undefined> {
   const end = () => body.destroy();
   signal?.addEventListener('abort', end, { once: true });
   try {
-    for await (const line of lines(body, request, heard)) {
+    for await (const line of lines(body, request, onData)) {
       const event = parseEvent<T>(line, request);
       if (event !== undefined) {
         yield event;
@@ -36,11 +36,11 @@ export async function* readWatch<T extends KubeObject>(
   }
 }
 
-async function* lines(body: AsyncIterable<Buffer>, request: string, heard: () => void): AsyncGenerator<string> {
+async function* lines(body: AsyncIterable<Buffer>, request: string, onData: () => void): AsyncGenerator<string> {
   let parts: Buffer[] = [];
   try {
     for await (const chunk of body) {
-      heard();
+      onData();
       let start = 0;
       for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
         parts.push(chunk.subarray(start, end));

@@ -44,13 +44,13 @@ test('enforces namespace admission and name validation', async () => {
 });
 
 test('refuses a client certificate from another CA', async () => {
-  const { createAuthority } = await import('./certificates.ts');
+  const { createCa } = await import('./certificates.ts');
   const config = parse(await readFile(apiServer().kubeconfig, 'utf8'));
-  const stranger = createAuthority('stranger').issue({
+  const untrusted = createCa('stranger').issue({
     subject: { commonName: 'admin', organizations: ['system:masters'] },
     usage: 'client',
   });
   const ca = Buffer.from(config.clusters[0].cluster['certificate-authority-data'], 'base64').toString();
-  const rest = new Rest({ server: config.clusters[0].cluster.server, ca, user: stranger });
+  const rest = new Rest({ server: config.clusters[0].cluster.server, ca, user: untrusted });
   expect((await rest.request('GET', '/api/v1/namespaces')).status).toBe(401);
 });

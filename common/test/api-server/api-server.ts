@@ -9,7 +9,7 @@ import { findProgram, until } from '../programs/process.ts';
 import { ensureSystemPrograms } from '../programs/system-programs.ts';
 import { ensurePrograms, type Log } from '../programs/tools.ts';
 import { auditArguments, auditPolicy } from './audit.ts';
-import { createAuthority } from './certificates.ts';
+import { createCa } from './certificates.ts';
 import { etcdArguments, removeDirectory, temporaryMemoryDirectory } from './etcd.ts';
 import { kubeconfig } from './kubeconfig.ts';
 import { Rest } from './rest.ts';
@@ -104,8 +104,8 @@ class Instance {
     await Promise.all(this.#directories.map(removeDirectory));
   }
 
-  async #keep(made: Promise<string>): Promise<string> {
-    const directory = await made;
+  async #keep(created: Promise<string>): Promise<string> {
+    const directory = await created;
     this.#directories.push(directory);
     return directory;
   }
@@ -142,33 +142,30 @@ async function dieWithParent(): Promise<string[]> {
 }
 
 async function writeFiles(directory: string, options: { name: string; url: string; auditReads: boolean }) {
-  const authority = createAuthority('quorum-operator test');
-  const server = authority.issue({
+  const ca = createCa('quorum-operator test');
+  const server = ca.issue({
     subject: { commonName: 'kube-apiserver' },
     usage: 'server',
     dns: ['localhost', 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'],
     ips: ['127.0.0.1'],
   });
-  const admin = authority.issue({
+  const admin = ca.issue({
     subject: { commonName: 'admin', organizations: ['system:masters'] },
     usage: 'client',
   });
   const serviceAccounts = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const write = (name: string, text: string) => writeFile(join(directory, name), text, { mode: 0o600 });
   await Promise.all([
-    write('ca.crt', authority.certificate),
+    write('ca.crt', ca.certificate),
     write('server.crt', server.certificate),
     write('server.key', server.key),
     write('service-accounts.key', serviceAccounts.privateKey.export({ type: 'sec1', format: 'pem' }) as string),
     write('audit-policy.yaml', auditPolicy({ reads: options.auditReads ? 'all' : 'none' })),
     write('audit.log', ''),
-    write(
-      'kubeconfig',
-      kubeconfig({ name: options.name, server: options.url, ca: authority.certificate, user: admin }),
-    ),
+    write('kubeconfig', kubeconfig({ name: options.name, server: options.url, ca: ca.certificate, user: admin })),
   ]);
   return {
-    ca: authority.certificate,
+    ca: ca.certificate,
     admin,
     kubeconfig: join(directory, 'kubeconfig'),
     auditLog: join(directory, 'audit.log'),

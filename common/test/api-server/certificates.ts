@@ -1,8 +1,8 @@
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from 'node:crypto';
 import { DAY_MS, USAGE_OID } from '../../src/formats/x509.ts';
 import {
-  authorityExtensions,
   type CertificateFields,
+  caExtensions,
   distinguishedName,
   leafExtensions,
   publicKeyInfo,
@@ -30,11 +30,11 @@ export interface Request {
 }
 
 /** The CA of a throwaway cluster: P-256, valid for one year. */
-export interface Authority extends Credential {
+export interface Ca extends Credential {
   issue(request: Request): Credential;
 }
 
-export function createAuthority(commonName: string): Authority {
+export function createCa(commonName: string): Ca {
   const newKeys = (): KeyPairKeyObjectResult => generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const own = newKeys();
   const issuer = distinguishedName(commonName);
@@ -50,7 +50,7 @@ export function createAuthority(commonName: string): Authority {
     key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
   });
   return {
-    ...certify(own, { subject: issuer, extensions: authorityExtensions() }),
+    ...certify(own, { subject: issuer, extensions: caExtensions() }),
     issue: ({ subject: { commonName, organizations = [] }, usage, dns, ips }) =>
       certify(newKeys(), {
         subject: distinguishedName(

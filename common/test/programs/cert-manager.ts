@@ -19,8 +19,8 @@ export interface CertManager {
  */
 export async function findCertManager(log: Log = () => {}): Promise<CertManager | { readonly missing: string }> {
   const where = dirname(programPath('cert-manager'));
-  const there = (await isThere(programPath('cert-manager'))) && (await isThere(join(where, 'crds')));
-  if (!there && (await findProgram('go')) === undefined)
+  const cached = (await isAccessible(programPath('cert-manager'))) && (await isAccessible(join(where, 'crds')));
+  if (!cached && (await findProgram('go')) === undefined)
     return { missing: `cert-manager is not in ${where}, and there is no Go in PATH to build it with` };
   const program = (await ensurePrograms(['cert-manager'], log))['cert-manager'];
   const folder = await certManagerCrds();
@@ -29,7 +29,7 @@ export async function findCertManager(log: Log = () => {}): Promise<CertManager 
   return { crds, start: (kubeconfig) => start(program, kubeconfig) };
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function isAccessible(path: string): Promise<boolean> {
   return access(path, constants.X_OK).then(
     () => true,
     () => false,
@@ -45,9 +45,9 @@ async function start(program: string, kubeconfig: string): Promise<{ stop(): Pro
     log: () => output,
     async stop() {
       if (child.exitCode !== null) return;
-      const ended = once(child, 'exit');
+      const exited = once(child, 'exit');
       child.kill('SIGTERM');
-      await ended;
+      await exited;
     },
   };
 }

@@ -6,7 +6,7 @@ const FIRST = 10_000;
  * Each vitest worker has its own port range, so that another worker cannot take a free port before the server binds it.
  */
 const WORKERS = 8;
-const PORTS_OF_ONE = 2_750;
+const PORTS_PER_WORKER = 2_750;
 
 const given = new Set<number>();
 
@@ -15,9 +15,9 @@ const given = new Set<number>();
  * outgoing connection could take it.
  */
 export async function freePort(): Promise<number> {
-  const first = FIRST + (Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS) * PORTS_OF_ONE;
+  const first = FIRST + (Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS) * PORTS_PER_WORKER;
   for (;;) {
-    const port = first + Math.floor(Math.random() * PORTS_OF_ONE);
+    const port = first + Math.floor(Math.random() * PORTS_PER_WORKER);
     if (given.has(port)) continue;
     given.add(port);
     const server = createServer().listen(port, '127.0.0.1');

@@ -24,14 +24,14 @@ export async function withLock<T>(file: string, waiting: (pid: number) => void, 
 }
 
 async function acquire(file: string, mine: string, waiting: (pid: number) => void): Promise<void> {
-  let told = false;
+  let notified = false;
   while (!(await linked(mine, file))) {
     const text = await readFile(file, 'utf8').catch(() => undefined);
     if (text === undefined) continue;
     const holder = parse(text);
     if (holder && isAlive(holder)) {
-      if (!told) waiting(holder.pid);
-      told = true;
+      if (!notified) waiting(holder.pid);
+      notified = true;
       await new Promise((resolve) => setTimeout(resolve, 200));
       continue;
     }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { end, identify, isAlive, parseStat, run, until } from './process.ts';
+import { identify, isAlive, killProcess, parseStat, run, until } from './process.ts';
 
 test('parses a stat line whose command name contains spaces and parentheses', () => {
   const fields = Array.from({ length: 40 }, (_, index) => String(index + 3)); // Fields from 3, the state, onwards.
@@ -13,10 +13,10 @@ test('a process identity does not match another process with the same pid', asyn
   const identity = identify(child.pid!)!;
   expect(isAlive(identity)).toBe(true);
   if (process.platform === 'linux') {
-    await end({ pid: identity.pid, startTime: '1' }); // A different start time, so nothing is killed.
+    await killProcess({ pid: identity.pid, startTime: '1' }); // A different start time, so nothing is killed.
     expect(isAlive(identity)).toBe(true);
   }
-  await end(identity);
+  await killProcess(identity);
   expect(isAlive(identity)).toBe(false);
 });
 

@@ -112,7 +112,7 @@ export function isAlive(identity: ProcessIdentity, proc = '/proc'): boolean {
 }
 
 /** Sends SIGKILL to the identified process if it is still running, and waits up to 10 s for it to exit. */
-export async function end(identity: ProcessIdentity): Promise<void> {
+export async function killProcess(identity: ProcessIdentity): Promise<void> {
   if (!isAlive(identity)) return;
   process.kill(identity.pid, 'SIGKILL');
   await until(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });

@@ -447,39 +447,44 @@ async function sourceOf({ go }: Pick<Build, 'go'>, module: string): Promise<stri
 /** Returns the cached directory of cert-manager's CRDs, for the pinned version. */
 export function certManagerCrds(): Promise<string> {
   const folder = dirname(programPath('cert-manager'));
-  return keepText(folder, 'crds', `${CERT_MANAGER}@${VERSIONS.certManager}`, join('deploy', 'crds'));
+  return cacheModuleFile(folder, 'crds', `${CERT_MANAGER}@${VERSIONS.certManager}`, join('deploy', 'crds'));
 }
 
 /** Returns the cached CloudNativePG install manifest, for the pinned version. */
 export function cloudNativePgManifest(): Promise<string> {
   const file = join('releases', `cnpg-${VERSIONS.cloudNativePg.slice(1)}.yaml`);
   const folder = dirname(programPath('cloudnative-pg'));
-  return keepText(folder, 'install.yaml', `${CLOUDNATIVE_PG}@${VERSIONS.cloudNativePg}`, file);
+  return cacheModuleFile(folder, 'install.yaml', `${CLOUDNATIVE_PG}@${VERSIONS.cloudNativePg}`, file);
 }
 
 /** Returns the cached manifest that installs Argo CD without its UI and API server, for the pinned version. */
 export function argoCdManifest(): Promise<string> {
   const folder = dirname(programPath('argocd'));
-  return keepText(folder, 'install.yaml', `${ARGO_CD}@${VERSIONS.argoCd}`, join('manifests', 'core-install.yaml'));
+  return cacheModuleFile(
+    folder,
+    'install.yaml',
+    `${ARGO_CD}@${VERSIONS.argoCd}`,
+    join('manifests', 'core-install.yaml'),
+  );
 }
 
 /** Returns the cached CRD file of Flux's Kustomization, for the pinned version. */
 export function kustomizationCrd(): Promise<string> {
   const file = join('config', 'crd', 'bases', 'kustomize.toolkit.fluxcd.io_kustomizations.yaml');
   const folder = dirname(programPath('kustomize-controller'));
-  return keepText(folder, 'crd.yaml', `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`, file);
+  return cacheModuleFile(folder, 'crd.yaml', `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`, file);
 }
 
 /** Returns the CRD files of VolumeSnapshots, their contents and their classes. */
 export async function snapshotCrds(): Promise<string[]> {
   const version = VERSIONS.externalSnapshotter;
   const folder = join(cacheDirectory(), 'bin', `external-snapshotter-${version}`);
-  const crds = await keepText(folder, 'crds', `${EXTERNAL_SNAPSHOTTER}@${version}`, join('config', 'crd'));
+  const crds = await cacheModuleFile(folder, 'crds', `${EXTERNAL_SNAPSHOTTER}@${version}`, join('config', 'crd'));
   return (await readdir(crds)).filter((name) => name.startsWith('snapshot.')).map((name) => join(crds, name));
 }
 
 /** Copies a file or directory from a Go module into the cache. @returns its path */
-async function keepText(folder: string, name: string, module: string, path: string): Promise<string> {
+async function cacheModuleFile(folder: string, name: string, module: string, path: string): Promise<string> {
   const kept = join(folder, name);
   if (await exists(kept)) return kept;
   const go = await findGo();

@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls, createServer } from 'node:tls';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { CustomResourceDefinition, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -46,15 +46,15 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   let client: KubeClient;
   let operator: TestOperator;
   let controller: { stop(): Promise<void>; log(): string } | undefined;
-  const authorities = new Map<string, Authority>();
+  const cas = new Map<string, Ca>();
 
   const get = <T extends KubeObject>(type: ResourceType<T>, namespace: string, object: string) =>
     client.get(type, { namespace, name: object });
 
   /** Creates the Issuer that an organization's administrator would create in its namespace. */
-  async function makeIssuer(organization: string, authority: Authority): Promise<void> {
+  async function createIssuer(organization: string, ca: Ca): Promise<void> {
     const namespace = namespaceOf(organization);
-    const data = secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem });
+    const data = secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem });
     const metadata = { name: 'own-authority', namespace };
     const force = { fieldManager: 'administrator' };
     await client.apply(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/tls', data }, force);
@@ -88,7 +88,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
         kind: 'Namespace',
         metadata: { name: namespaceOf(organization), labels: held },
       });
-      authorities.set(organization, await createAuthority({ commonName: organization, now: new Date(), days: 3650 }));
+      cas.set(organization, await createCa({ commonName: organization, now: new Date(), days: 3650 }));
     }
     operator = await startOperator(server.kubeconfig, 'operator', [quorumNodeController]);
   });
@@ -117,7 +117,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
 
   it("publishes the CA of each organization's own Issuer", async () => {
     await installCrds();
-    for (const organization of organizations) await makeIssuer(organization, authorities.get(organization)!);
+    for (const organization of organizations) await createIssuer(organization, cas.get(organization)!);
     if (!('missing' in certManager)) controller = await certManager.start(server.kubeconfig);
     const bundle = async (organization: string, configMap: string) =>
       certificatesOf(String((await get(CONFIGMAPS, namespaceOf(organization), configMap))?.data?.['ca.crt'] ?? ''));
@@ -125,7 +125,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     for (const organization of organizations) {
       const complete = async () => (await bundle(organization, 'members-ca')).length === 2;
       await eventually(complete, `the bundle of ${organization} is published`, 90_000);
-      const own = authorities.get(organization)!.certificatePem;
+      const own = cas.get(organization)!.certificatePem;
       expect(await bundle(organization, 'organization-ca')).toEqual([own]);
       expect(await bundle(organization, 'members-ca')).toContain(own);
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
@@ -146,7 +146,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       60_000,
     );
     const held = (await secret())!;
-    const own = authorities.get('alpha')!.certificatePem;
+    const own = cas.get('alpha')!.certificatePem;
     expect(issuedBy(secretText(held, 'tls.crt')!, own)).toBe(true);
     expect(secretText(held, 'ca.crt')).toBe(own);
     expect(secretText(held, 'tls.key')).toContain('BEGIN PRIVATE KEY');
@@ -169,7 +169,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       60_000,
     );
     expect(await handshake(held, own)).toBe(true);
-    expect(await handshake(held, authorities.get('bravo')!.certificatePem)).toBe(false);
+    expect(await handshake(held, cas.get('bravo')!.certificatePem)).toBe(false);
   }, 120_000);
 
   it('creates a Certificate with the expected spec and does not update it again', async () => {

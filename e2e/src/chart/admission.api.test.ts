@@ -6,8 +6,8 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { DIGEST, loosePod, message, openPolicy, organizationPolicies } from './organization-policies.ts';
-import { waysAround } from './ways-around.ts';
+import { DIGEST, message, openPolicy, organizationPolicies, unmanagedPod } from './organization-policies.ts';
+import { policyBypasses } from './ways-around.ts';
 
 const unique = Date.now().toString(36);
 const system = `quorum-system-${unique}`;
@@ -70,8 +70,8 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
       subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: admins }],
     });
-    await makePods();
-    await policiesInForce();
+    await createPods();
+    await waitForPolicies();
   });
   afterAll(() => api?.close());
 
@@ -181,10 +181,10 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         [{ ...emergency, 'quorum-operator.io/break-glass-reason': ' '.repeat(20) }, /break-glass-reason/],
         [{ ...emergency, 'quorum-operator.io/break-glass-by': 'bob' }, /break-glass-by.*alice/],
       ];
-      for (const [annotations, words] of wrong) {
+      for (const [annotations, pattern] of wrong) {
         const reply = await declare(annotations, { as: inEmergency, ...dryRun });
         expect(reply.status, reply.text).toBe(422);
-        expect(message(reply)).toMatch(words);
+        expect(message(reply)).toMatch(pattern);
       }
       for (const as of [alice, undefined, operator]) {
         const reply = await declare(emergency, { as, ...dryRun });
@@ -251,7 +251,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
   // system:masters bypasses RBAC, so that only admission decides. The operator's RBAC is tested below.
   const unbound = { ...operator, groups: [...operator.groups, 'system:masters'] };
   const kubelet = { user: `system:node:${node}`, groups: ['system:nodes', 'system:masters'] };
-  const world = () => ({
+  const context = () => ({
     api,
     organization,
     otherNamespace,
@@ -261,8 +261,8 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     kubelet,
     duringEmergency,
   });
-  organizationPolicies(world);
-  waysAround(world);
+  organizationPolicies(context);
+  policyBypasses(context);
 
   describe("the operator's permissions", () => {
     const asOperator: Call = { as: operator, query: { dryRun: 'All' } };
@@ -400,7 +400,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
         });
       const guarded = await patch({ metadata: { finalizers: ['example.com/backup', finalizer] } });
       expect(guarded.status, guarded.text).toBe(200);
-      for (const [change, words] of [
+      for (const [change, pattern] of [
         [{ spec: { suspend: true } }, /'quorum-operator-own-resources'.*\bspec\b/],
         [
           { metadata: { annotations: { 'quorum-operator.io/confirm-removal': 'force' } } },
@@ -411,7 +411,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       ] as const) {
         const reply = await patch(change);
         expect(reply.status, reply.text).toBe(403);
-        expect(message(reply)).toMatch(words);
+        expect(message(reply)).toMatch(pattern);
       }
       expect((await patch({ metadata: { finalizers: ['example.com/backup'] } })).status).toBe(200);
       const consortiums = `/apis/quorum-operator.io/v1alpha1/consortiums/c${unique}`;
@@ -497,7 +497,7 @@ function connect(place: string, path: string, as: Call['as']) {
 }
 
 /** Creates pods on a Kubernetes node that has no kubelet. */
-async function makePods(): Promise<void> {
+async function createPods(): Promise<void> {
   await created({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } });
   const address = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
@@ -525,7 +525,7 @@ async function makePods(): Promise<void> {
 }
 
 /** Waits until the API server enforces the new policies, which takes about a second. */
-async function policiesInForce(): Promise<void> {
+async function waitForPolicies(): Promise<void> {
   const dryRun: Call = { as: operator, query: { dryRun: 'All' } };
   const binding = {
     apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -547,7 +547,7 @@ async function policiesInForce(): Promise<void> {
           contentType: 'application/merge-patch+json',
           query: { dryRun: 'All' },
         }),
-        api.create(loosePod(organization), { as: alice, query: { dryRun: 'All' } }),
+        api.create(unmanagedPod(organization), { as: alice, query: { dryRun: 'All' } }),
         api.create(openPolicy(organization), { as: alice, query: { dryRun: 'All' } }),
       ]);
       for (const reply of refusals) expect(message(reply)).toContain('ValidatingAdmissionPolicy');

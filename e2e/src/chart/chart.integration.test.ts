@@ -6,7 +6,7 @@ import type { Manifest } from '@quorum-operator/common/test/api-server/api-clien
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { CLUSTER_WIDE, PER_NAMESPACE } from '@quorum-operator/operator/domain/informers.ts';
 import { CHART, findHelm, helm, REQUIRED, render, renderText, set } from '@quorum-operator/tools/chart/helm.ts';
-import { rightsOf, rightsPage } from '@quorum-operator/tools/generate/rights.ts';
+import { parseRbacRules, rbacPage } from '@quorum-operator/tools/generate/rights.ts';
 import { describe, expect, test } from 'vitest';
 
 const golden = join(import.meta.dirname, 'golden');
@@ -84,8 +84,8 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(resources).not.toContain('*');
     for (const { kind, metadata, rules } of manifests.filter(({ rules }) => rules)) {
       for (const rule of rules) {
-        const words = [...rule.apiGroups, ...rule.resources, ...rule.verbs];
-        expect(words, `${kind} ${metadata.name}`).not.toContain('*');
+        const entries = [...rule.apiGroups, ...rule.resources, ...rule.verbs];
+        expect(entries, `${kind} ${metadata.name}`).not.toContain('*');
       }
     }
     const bindings = manifests.filter(({ kind }) => kind === 'ClusterRoleBinding');
@@ -115,8 +115,8 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
 
   test('docs/rights.md lists every verb of every RBAC rule', async () => {
     const templates = ['cluster-role.yaml', 'organization-role.yaml', 'role.yaml', 'openshift.yaml'];
-    const told = templates
-      .flatMap((name) => rightsOf(readFileSync(join(CHART, 'templates', name), 'utf8')))
+    const declared = templates
+      .flatMap((name) => parseRbacRules(readFileSync(join(CHART, 'templates', name), 'utf8')))
       .map(({ role, groups, resources, names, verbs }) => [role, groups, resources, names, verbs].join(' | '));
     const granted = (
       await render({
@@ -135,10 +135,10 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
           ].join(' | '),
         ),
       );
-    expect(told).not.toEqual([]);
-    expect(told.sort()).toEqual(granted.sort());
+    expect(declared).not.toEqual([]);
+    expect(declared.sort()).toEqual(granted.sort());
     expect(readFileSync(join(CHART, '..', '..', 'docs', 'rights.md'), 'utf8')).toContain(
-      rightsPage(templates.flatMap((name) => rightsOf(readFileSync(join(CHART, 'templates', name), 'utf8')))),
+      rbacPage(templates.flatMap((name) => parseRbacRules(readFileSync(join(CHART, 'templates', name), 'utf8')))),
     );
   });
 
@@ -164,14 +164,14 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
   });
 
   test('passes trustSpreadSeconds to the operator, with a default for reused values of an older release', async () => {
-    const told = async (...args: string[]) => {
+    const declared = async (...args: string[]) => {
       const [{ env }] = named(await render({ args }), 'Deployment').spec.template.spec.containers;
       return env.find(({ name }: Manifest) => name === 'TRUST_SPREAD_SECONDS')?.value;
     };
-    expect(await told()).toBe('600');
-    expect(await told(...full)).toBe('120');
-    expect(await told('--set', 'certificates.trustSpreadSeconds=0')).toBe('0');
-    expect(await told('--set-json', 'certificates=null')).toBe('600');
+    expect(await declared()).toBe('600');
+    expect(await declared(...full)).toBe('120');
+    expect(await declared('--set', 'certificates.trustSpreadSeconds=0')).toBe('0');
+    expect(await declared('--set-json', 'certificates=null')).toBe('600');
   });
 
   test("adds the operator's label selector to custom spread constraints, and spreads no single replica", async () => {

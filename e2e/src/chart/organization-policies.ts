@@ -9,7 +9,7 @@ import { VOTE_OUT_FINALIZER } from '@quorum-operator/operator/domain/voting/vote
 import { describe, expect, test } from 'vitest';
 
 /** API client, namespaces and identities for the admission policy tests. */
-export interface PolicyWorld {
+export interface PolicyTestContext {
   readonly api: ApiClient;
   /** An organization's namespace in consortium demo, where the policies apply. */
   readonly organization: string;
@@ -43,7 +43,7 @@ export function message(reply: { text: string }): string {
 }
 
 /** A pod that the operator does not manage. */
-export function loosePod(namespace: string, labels: Record<string, string> = {}, spec: object = {}): Manifest {
+export function unmanagedPod(namespace: string, labels: Record<string, string> = {}, spec: object = {}): Manifest {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -63,7 +63,7 @@ export function openPolicy(namespace: string, labels: Record<string, string> = {
 }
 
 export const CLIENT = { 'quorum-operator.io/client': 'true' };
-export const OURS = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
+export const MANAGED_BY_OPERATOR = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
 
 export function deployment(namespace: string, labels: Record<string, string>): Manifest {
   const app = { app: 'one', ...labels };
@@ -87,7 +87,10 @@ export function guardedObjects(namespace: string): Manifest[] {
     ...content,
   });
   return [
-    { ...openPolicy(namespace, OURS), metadata: { name: 'default-deny', namespace, labels: OURS } },
+    {
+      ...openPolicy(namespace, MANAGED_BY_OPERATOR),
+      metadata: { name: 'default-deny', namespace, labels: MANAGED_BY_OPERATOR },
+    },
     ...['demo-genesis', 'organization-ca', 'operator-ca', 'members-ca'].map((name) =>
       object('ConfigMap', name, { data: { a: '1' } }),
     ),
@@ -96,50 +99,50 @@ export function guardedObjects(namespace: string): Manifest[] {
 }
 
 /** Registers the policy tests in a suite that has installed the chart. */
-export function organizationPolicies(world: () => PolicyWorld): void {
-  describe("workloads in an organization's namespace", () => workloads(world));
-  describe("guarded objects in an organization's namespace", () => guarded(world));
-  describe('images', () => images(world));
-  describe('deletion of a validator that is not yet voted out', () => validatorDeletion(world));
+export function organizationPolicies(context: () => PolicyTestContext): void {
+  describe("workloads in an organization's namespace", () => workloads(context));
+  describe("guarded objects in an organization's namespace", () => guarded(context));
+  describe('images', () => images(context));
+  describe('deletion of a validator that is not yet voted out', () => validatorDeletion(context));
 }
 
-function workloads(world: () => PolicyWorld): void {
-  const create = (manifest: Manifest, as: Call['as']) => world().api.create(manifest, { as, ...dryRun });
+function workloads(context: () => PolicyTestContext): void {
+  const create = (manifest: Manifest, as: Call['as']) => context().api.create(manifest, { as, ...dryRun });
 
   test('refuses unlabelled pods and Deployments, even from administrators', async () => {
-    const { organization, otherNamespace, alice } = world();
+    const { organization, otherNamespace, alice } = context();
     for (const as of [alice, undefined]) {
-      for (const manifest of [loosePod(organization), deployment(organization, {})]) {
+      for (const manifest of [unmanagedPod(organization), deployment(organization, {})]) {
         const reply = await create(manifest, as);
         expect(reply.status, reply.text).toBe(403);
         expect(message(reply)).toMatch(/'quorum-operator-workloads'.*quorum-operator\.io\/client: "true"/);
       }
     }
-    expect((await create(loosePod(otherNamespace), alice)).status).toBe(201);
+    expect((await create(unmanagedPod(otherNamespace), alice)).status).toBe(201);
   });
 
   test('admits pods from the operator, from workload controllers, and during an emergency', async () => {
-    const { organization, operator, inEmergency, duringEmergency, alice } = world();
+    const { organization, operator, inEmergency, duringEmergency, alice } = context();
     for (const as of [operator, controller('statefulset-controller')]) {
-      const reply = await create(loosePod(organization), as);
+      const reply = await create(unmanagedPod(organization), as);
       expect(reply.status, reply.text).toBe(201);
     }
-    expect((await create(loosePod(organization), inEmergency)).status).toBe(403);
+    expect((await create(unmanagedPod(organization), inEmergency)).status).toBe(403);
     await duringEmergency(async () => {
       await expect
         .poll(async () => {
-          const { status, text } = await create(loosePod(organization), inEmergency);
+          const { status, text } = await create(unmanagedPod(organization), inEmergency);
           return status === 201 ? status : text;
         })
         .toBe(201);
-      expect((await create(loosePod(organization), alice)).status).toBe(403);
+      expect((await create(unmanagedPod(organization), alice)).status).toBe(403);
     });
   });
 
   test('admits workloads with the client label', async () => {
-    const { organization, alice } = world();
+    const { organization, alice } = context();
     for (const manifest of [
-      loosePod(organization, { ...CLIENT, 'app.kubernetes.io/instance': 'shop' }),
+      unmanagedPod(organization, { ...CLIENT, 'app.kubernetes.io/instance': 'shop' }),
       deployment(organization, CLIENT),
     ]) {
       const reply = await create(manifest, alice);
@@ -169,7 +172,7 @@ function workloads(world: () => PolicyWorld): void {
     ['a volume with the CA for Tessera clients', volume('alpha-tessera-nodes-ca')],
     ["a volume with Tessera's configuration", volume('alpha-tessera-config-0a1b2c3d')],
   ])('refuses a client pod that has %s', async (_, spec) => {
-    const reply = await create(loosePod(world().organization, CLIENT, spec), world().alice);
+    const reply = await create(unmanagedPod(context().organization, CLIENT, spec), context().alice);
     expect(reply.status, reply.text).toBe(403);
     expect(message(reply)).toMatch(/'quorum-operator-workloads'.*Secrets/);
   });
@@ -182,26 +185,26 @@ function workloads(world: () => PolicyWorld): void {
       variable('shop'),
       all('shop'),
     ]) {
-      const reply = await create(loosePod(world().organization, CLIENT, spec), world().alice);
+      const reply = await create(unmanagedPod(context().organization, CLIENT, spec), context().alice);
       expect(reply.status, reply.text).toBe(201);
     }
   });
 
   test("refuses a client pod with the operator's labels or a Job's ServiceAccount", async () => {
-    const { api, organization, alice } = world();
-    for (const label of [{ 'quorum-operator.io/component': 'node' }, OURS]) {
-      const reply = await create(loosePod(organization, { ...CLIENT, ...label }), alice);
+    const { api, organization, alice } = context();
+    for (const label of [{ 'quorum-operator.io/component': 'node' }, MANAGED_BY_OPERATOR]) {
+      const reply = await create(unmanagedPod(organization, { ...CLIENT, ...label }), alice);
       expect(message(reply)).toMatch(/'quorum-operator-workloads'.*app\.kubernetes\.io\/managed-by/);
     }
     for (const name of ['alpha-signer-token', 'nightly.backup-token']) {
       await api.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: organization } });
-      const reply = await create(loosePod(organization, CLIENT, { serviceAccountName: name }), alice);
+      const reply = await create(unmanagedPod(organization, CLIENT, { serviceAccountName: name }), alice);
       expect(message(reply)).toMatch(/'quorum-operator-workloads'.*ServiceAccount/);
     }
   });
 
   test("refuses adding the operator's component label to an existing pod", async () => {
-    const { api, organization, alice } = world();
+    const { api, organization, alice } = context();
     const patch = (labels: object) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}/pods/one`, {
         as: alice,
@@ -214,7 +217,7 @@ function workloads(world: () => PolicyWorld): void {
   });
 }
 
-function guarded(world: () => PolicyWorld): void {
+function guarded(context: () => PolicyTestContext): void {
   const edits: Record<string, object> = {
     NetworkPolicy: { spec: { ingress: [{}, {}] } },
     ConfigMap: { data: { a: '2' } },
@@ -222,7 +225,7 @@ function guarded(world: () => PolicyWorld): void {
   };
 
   test('only the operator can edit or delete guarded objects, and other objects are unaffected', async () => {
-    const { api, organization, operator, alice, inEmergency, duringEmergency } = world();
+    const { api, organization, operator, alice, inEmergency, duringEmergency } = context();
     const patch = (manifest: Manifest, body: object, as: Call['as']) =>
       api.request('PATCH', objectPath(manifest), {
         as,
@@ -258,12 +261,12 @@ function guarded(world: () => PolicyWorld): void {
   });
 
   test('refuses an extra NetworkPolicy unless it selects only client or database pods', async () => {
-    const { api, organization, otherNamespace, alice } = world();
+    const { api, organization, otherNamespace, alice } = context();
     const create = (manifest: Manifest) => api.create(manifest, { as: alice, ...dryRun });
     const refused = await create(openPolicy(organization));
     expect(refused.status, refused.text).toBe(403);
     expect(message(refused)).toMatch(/'quorum-operator-guarded-objects'.*podSelector/);
-    expect(message(await create(openPolicy(organization, OURS)))).toMatch(
+    expect(message(await create(openPolicy(organization, MANAGED_BY_OPERATOR)))).toMatch(
       /'quorum-operator-guarded-objects'.*app\.kubernetes\.io\/managed-by/,
     );
     const forClients = openPolicy(organization);
@@ -275,7 +278,7 @@ function guarded(world: () => PolicyWorld): void {
   });
 
   test('accepts a NetworkPolicy that allows only DNS', async () => {
-    const { api, organization, alice } = world();
+    const { api, organization, alice } = context();
     const ports = ['UDP', 'TCP'].map((protocol) => ({ port: 53, protocol }));
     const range = (cidr: string) => ({ to: [{ ipBlock: { cidr } }], ports });
     const cache = range('169.254.20.10/32');
@@ -306,7 +309,7 @@ function guarded(world: () => PolicyWorld): void {
   });
 
   test("refuses changes to the namespace's operator labels outside an emergency", async () => {
-    const { api, organization, alice, inEmergency, duringEmergency, operator } = world();
+    const { api, organization, alice, inEmergency, duringEmergency, operator } = context();
     const patch = (labels: object, as: Call['as']) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}`, {
         as,
@@ -340,9 +343,9 @@ function guarded(world: () => PolicyWorld): void {
   });
 }
 
-function images(world: () => PolicyWorld): void {
+function images(context: () => PolicyTestContext): void {
   test('requires image digests outside Development, whoever creates the pod', async () => {
-    const { api, organization, operator, alice } = world();
+    const { api, organization, operator, alice } = context();
     const environment = (value: string | null) =>
       api.request('PATCH', `/api/v1/namespaces/${organization}`, {
         as: operator,
@@ -351,9 +354,9 @@ function images(world: () => PolicyWorld): void {
       });
     const tagged = { initContainers: [{ name: 'init', image: 'registry.example/app:1' }] };
     const create = (spec: object) =>
-      api.create(loosePod(organization, CLIENT, spec), { as: controller('job-controller'), ...dryRun });
+      api.create(unmanagedPod(organization, CLIENT, spec), { as: controller('job-controller'), ...dryRun });
     expect((await create(tagged)).status).toBe(201);
-    const before = loosePod(organization, CLIENT, tagged);
+    const before = unmanagedPod(organization, CLIENT, tagged);
     before.metadata.name = 'admitted-before';
     expect((await api.create(before, { as: alice })).status).toBe(201);
     for (const other of [null, 'Production']) {
@@ -380,16 +383,16 @@ function images(world: () => PolicyWorld): void {
   });
 }
 
-function validatorDeletion(world: () => PolicyWorld): void {
+function validatorDeletion(context: () => PolicyTestContext): void {
   const quorumNode = (name: string, finalizers: string[]) => ({
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'QuorumNode',
-    metadata: { name, namespace: world().organization, finalizers },
+    metadata: { name, namespace: context().organization, finalizers },
     spec: { consortiumRef: { name: 'demo' }, organization: 'alpha', environment: 'Development', role: 'Validator' },
   });
 
   test('admits only background deletion, by name, by collection or with the namespace', async () => {
-    const { api, alice, inEmergency } = world();
+    const { api, alice, inEmergency } = context();
     const validator = quorumNode('voted-in', [VOTE_OUT_FINALIZER]);
     const other = quorumNode('never-guarded', ['example.com/backup']);
     for (const manifest of [validator, other]) {

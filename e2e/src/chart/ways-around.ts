@@ -7,9 +7,9 @@ import {
   deployment,
   dryRun,
   guardedObjects,
-  loosePod,
   message,
-  type PolicyWorld,
+  type PolicyTestContext,
+  unmanagedPod,
 } from './organization-policies.ts';
 
 const ORGANIZATION_LABEL = 'quorum-operator.io/organization';
@@ -17,22 +17,22 @@ const LEDGER = { 'app.kubernetes.io/instance': 'alpha-member', 'quorum-operator.
 const autoscaler = controller('horizontal-pod-autoscaler');
 
 /** Registers tests of attempts to bypass the admission policies, in a suite that has installed the chart. */
-export function waysAround(world: () => PolicyWorld): void {
+export function policyBypasses(context: () => PolicyTestContext): void {
   describe('policy bypasses', () => {
-    guardedMetadata(world);
-    namespaceSubresources(world);
-    podSubresources(world);
-    scaling(world);
-    volumes(world);
-    describe('network plugin policies', () => pluginPolicies(world));
+    guardedMetadata(context);
+    namespaceSubresources(context);
+    podSubresources(context);
+    scaling(context);
+    volumes(context);
+    describe('network plugin policies', () => pluginPolicies(context));
   });
 }
 
-function patchAs(world: () => PolicyWorld, path: string, body: object, as: Call['as']) {
-  return world().api.request('PATCH', path, { as, body, contentType: 'application/merge-patch+json', ...dryRun });
+function patchAs(context: () => PolicyTestContext, path: string, body: object, as: Call['as']) {
+  return context().api.request('PATCH', path, { as, body, contentType: 'application/merge-patch+json', ...dryRun });
 }
 
-function guardedMetadata(world: () => PolicyWorld): void {
+function guardedMetadata(context: () => PolicyTestContext): void {
   const orphaned = {
     metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'never-was', uid: 'never-was' }] },
   };
@@ -40,10 +40,10 @@ function guardedMetadata(world: () => PolicyWorld): void {
   const frozen = { immutable: true };
 
   test('refuses owner references, finalizers and immutability on guarded objects from other users', async () => {
-    const { api, organization, operator, alice } = world();
+    const { api, organization, operator, alice } = context();
     for (const manifest of guardedObjects(organization)) {
       expect((await api.apply(manifest, { as: operator })).status).toBeLessThan(300);
-      const patch = (body: object, as: Call['as']) => patchAs(world, objectPath(manifest), body, as);
+      const patch = (body: object, as: Call['as']) => patchAs(context, objectPath(manifest), body, as);
       const changes = [
         orphaned,
         held,
@@ -65,13 +65,13 @@ function guardedMetadata(world: () => PolicyWorld): void {
   });
 }
 
-function namespaceSubresources(world: () => PolicyWorld): void {
+function namespaceSubresources(context: () => PolicyTestContext): void {
   const path = (name: string) => `/api/v1/namespaces/${name}`;
   const read = async (name: string): Promise<Manifest> =>
-    JSON.parse((await world().api.request('GET', path(name))).text);
+    JSON.parse((await context().api.request('GET', path(name))).text);
 
   test.each(['status', 'finalize'])('refuses removing the organization label through namespaces/%s', async (part) => {
-    const { api, organization, alice } = world();
+    const { api, organization, alice } = context();
     const live = await read(organization);
     const put = (manifest: Manifest) =>
       api.request('PUT', `${path(organization)}/${part}`, { as: alice, body: manifest, ...dryRun });
@@ -83,17 +83,17 @@ function namespaceSubresources(world: () => PolicyWorld): void {
   });
 
   test('refuses an owner reference that would garbage-collect the namespace', async () => {
-    const { organization, otherNamespace, alice } = world();
+    const { organization, otherNamespace, alice } = context();
     const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'never-was', uid: 'never-was' };
     const owned = { metadata: { ownerReferences: [owner] } };
-    const reply = await patchAs(world, path(organization), owned, alice);
+    const reply = await patchAs(context, path(organization), owned, alice);
     expect(reply.status, reply.text).toBe(403);
     expect(message(reply)).toMatch(new RegExp(`'quorum-operator-organization-label'.*${organization} .*owner`));
-    expect((await patchAs(world, path(otherNamespace), owned, alice)).status).toBe(200);
+    expect((await patchAs(context, path(otherNamespace), owned, alice)).status).toBe(200);
   });
 
   test('lets the namespace controller finish deleting organization and other namespaces', async () => {
-    const { api, organization, otherNamespace, alice } = world();
+    const { api, organization, otherNamespace, alice } = context();
     const as = controller('namespace-controller');
     const labels = { [ORGANIZATION_LABEL]: 'alpha', 'quorum-operator.io/consortium': 'demo' };
     for (const [name, own] of [
@@ -112,8 +112,8 @@ function namespaceSubresources(world: () => PolicyWorld): void {
         },
       ];
       const live = await read(name);
-      const told = { ...live, status: { ...live.status, conditions } };
-      expect((await api.request('PUT', `${path(name)}/status`, { as, body: told })).status).toBe(200);
+      const updated = { ...live, status: { ...live.status, conditions } };
+      expect((await api.request('PUT', `${path(name)}/status`, { as, body: updated })).status).toBe(200);
       const finalized = { ...(await read(name)), spec: { finalizers: [] } };
       const reply = await api.request('PUT', `${path(name)}/finalize`, { as, body: finalized });
       expect(reply.status, reply.text).toBe(200);
@@ -122,31 +122,31 @@ function namespaceSubresources(world: () => PolicyWorld): void {
   });
 }
 
-function podSubresources(world: () => PolicyWorld): void {
+function podSubresources(context: () => PolicyTestContext): void {
   const client = (namespace: string): Manifest => {
-    const pod = loosePod(namespace, CLIENT);
+    const pod = unmanagedPod(namespace, CLIENT);
     pod.metadata.name = 'client';
     return pod;
   };
 
   test("refuses the operator's labels through pods/status, and still admits kubelet updates", async () => {
-    const { api, organization, alice, kubelet } = world();
+    const { api, organization, alice, kubelet } = context();
     const pod = client(organization);
     expect((await api.create(pod, { as: alice })).status).toBe(201);
     const status = `${objectPath(pod)}/status`;
-    const reply = await patchAs(world, status, { metadata: { labels: LEDGER } }, alice);
+    const reply = await patchAs(context, status, { metadata: { labels: LEDGER } }, alice);
     expect(reply.status, reply.text).toBe(403);
     expect(message(reply)).toMatch(/'quorum-operator-workloads'.*app\.kubernetes\.io\/managed-by/);
     const running = { status: { phase: 'Running', podIPs: [{ ip: '10.0.0.1' }], podIP: '10.0.0.1' } };
-    const told = await patchAs(world, `/api/v1/namespaces/${organization}/pods/one/status`, running, kubelet);
-    expect(told.status, told.text).toBe(200);
+    const updated = await patchAs(context, `/api/v1/namespaces/${organization}/pods/one/status`, running, kubelet);
+    expect(updated.status, updated.text).toBe(200);
     expect((await api.request('DELETE', objectPath(pod), { as: alice })).status).toBe(200);
   });
 
   test("only the operator can resize a node's pod", async () => {
-    const { api, organization, alice, operator } = world();
+    const { api, organization, alice, operator } = context();
     const container = (memory: string) => ({ name: 'geth', image: DIGEST, resources: { limits: { memory } } });
-    const pod = loosePod(organization, LEDGER, { containers: [container('2Gi')] });
+    const pod = unmanagedPod(organization, LEDGER, { containers: [container('2Gi')] });
     expect((await api.create(pod, { as: operator })).status).toBe(201);
     const resize = (as: Call['as']) =>
       api.request('PATCH', `${objectPath(pod)}/resize`, {
@@ -183,15 +183,15 @@ function statefulSet(namespace: string, name: string, labels: Record<string, str
   };
 }
 
-function scaling(world: () => PolicyWorld): void {
+function scaling(context: () => PolicyTestContext): void {
   test('refuses scaling a node by users and autoscalers, but admits scaling a client', async () => {
-    const { api, organization, alice, operator, inEmergency, duringEmergency } = world();
+    const { api, organization, alice, operator, inEmergency, duringEmergency } = context();
     const node = statefulSet(organization, 'alpha-member', LEDGER, 'data');
     const shop = deployment(organization, CLIENT);
     expect((await api.create(node, { as: operator })).status).toBe(201);
     expect((await api.create(shop, { as: alice })).status).toBe(201);
-    const scale = (of: Manifest, as: Call['as'], replicas = 2) =>
-      patchAs(world, `${objectPath(of)}/scale`, { spec: { replicas } }, as);
+    const scale = (workload: Manifest, as: Call['as'], replicas = 2) =>
+      patchAs(context, `${objectPath(workload)}/scale`, { spec: { replicas } }, as);
     for (const as of [alice, autoscaler]) {
       const reply = await scale(node, as);
       expect(reply.status, reply.text).toBe(403);
@@ -207,13 +207,13 @@ function scaling(world: () => PolicyWorld): void {
   });
 }
 
-function volumes(world: () => PolicyWorld): void {
-  const create = (manifest: Manifest, as: Call['as']) => world().api.create(manifest, { as, ...dryRun });
+function volumes(context: () => PolicyTestContext): void {
+  const create = (manifest: Manifest, as: Call['as']) => context().api.create(manifest, { as, ...dryRun });
   const mounting = (claimName: string) =>
-    loosePod(world().organization, CLIENT, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] });
+    unmanagedPod(context().organization, CLIENT, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] });
 
   test('refuses a client pod that mounts a volume of a node, a database or Tessera', async () => {
-    const { alice, operator } = world();
+    const { alice, operator } = context();
     for (const claim of ['data-alpha-member-0', 'data-alpha-signer-postgres-0', 'alpha-member-signer-database']) {
       const reply = await create(mounting(claim), alice);
       expect(reply.status, reply.text).toBe(403);
@@ -225,7 +225,7 @@ function volumes(world: () => PolicyWorld): void {
   });
 
   test('refuses a StatefulSet whose PVC names would match protected volumes', async () => {
-    const { organization, alice } = world();
+    const { organization, alice } = context();
     const labels = { ...CLIENT, app: 'member' };
     for (const [name, template] of [
       ['member', 'data-alpha'],
@@ -239,7 +239,7 @@ function volumes(world: () => PolicyWorld): void {
   });
 
   test('refuses cloning a protected volume, even by the ephemeral volume controller', async () => {
-    const { organization, alice, operator } = world();
+    const { organization, alice, operator } = context();
     const copy = (name: string): Manifest => ({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -260,7 +260,7 @@ function volumes(world: () => PolicyWorld): void {
   });
 }
 
-function pluginPolicies(world: () => PolicyWorld): void {
+function pluginPolicies(context: () => PolicyTestContext): void {
   const kinds = [
     { group: 'cilium.io', version: 'v2', plural: 'ciliumnetworkpolicies', kind: 'CiliumNetworkPolicy' },
     { group: 'crd.projectcalico.org', version: 'v1', plural: 'networkpolicies', kind: 'NetworkPolicy' },
@@ -285,16 +285,16 @@ function pluginPolicies(world: () => PolicyWorld): void {
     },
   }));
   beforeAll(async () => {
-    for (const definition of definitions) expect((await world().api.apply(definition)).status).toBeLessThan(300);
+    for (const definition of definitions) expect((await context().api.apply(definition)).status).toBeLessThan(300);
   });
   afterAll(async () => {
-    for (const definition of definitions) await world().api.request('DELETE', objectPath(definition));
+    for (const definition of definitions) await context().api.request('DELETE', objectPath(definition));
   });
 
   test.each(kinds)(
     "refuses a user's $kind of $group in an organization's namespace",
     async ({ group, version, kind }) => {
-      const { api, organization, otherNamespace, alice, operator } = world();
+      const { api, organization, otherNamespace, alice, operator } = context();
       const open = (namespace: string): Manifest => ({
         apiVersion: `${group}/${version}`,
         kind,
@@ -309,7 +309,7 @@ function pluginPolicies(world: () => PolicyWorld): void {
       );
       expect(refused.status, refused.text).toBe(403);
       expect(message(refused)).toMatch(/'quorum-operator-plugin-policies'.*networking\.k8s\.io/);
-      const patch = (body: object) => patchAs(world, objectPath(open(organization)), body, alice);
+      const patch = (body: object) => patchAs(context, objectPath(open(organization)), body, alice);
       expect((await patch({ spec: { egress: [{}] } })).status).toBe(403);
       expect((await patch({ metadata: { annotations: { mine: 'x' } } })).status).toBe(200);
       expect((await api.create(open(otherNamespace), { as: alice, ...dryRun })).status).toBe(201);

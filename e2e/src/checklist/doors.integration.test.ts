@@ -11,12 +11,15 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
-import type { DoorSeen, SignerSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
-import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type {
+  GatewayObservation,
+  SignerObservation,
+} from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { readTlsFiles } from '@quorum-operator/signer-sidecar/base/tls-files.ts';
@@ -29,10 +32,10 @@ import {
 import { auditEntry, ownOrigin } from '@quorum-operator/signer-sidecar/domain/audit/entry.ts';
 import { AuditLog } from '@quorum-operator/signer-sidecar/domain/audit/log.ts';
 import { AuditCheck } from '@quorum-operator/signer-sidecar/domain/ledger/audit-check.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { CANARY } from '@quorum-operator/signer-sidecar/server/evidence/canary.ts';
-import { tryDoor } from '@quorum-operator/signer-sidecar/server/evidence/door.ts';
-import { tryListener } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
+import { probeGateway } from '@quorum-operator/signer-sidecar/server/evidence/door.ts';
+import { probeListener } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
 import { runSelfTests } from '@quorum-operator/signer-sidecar/server/evidence/self-tests.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
@@ -47,14 +50,14 @@ import {
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, describe, test, vi } from 'vitest';
-import { becomes, node, now, pod, seen } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './world.ts';
 
 const log = pino({ level: 'silent' });
 const ORIGIN = 'https://app.example';
 const LIMITS = { requestsPerSecond: 200, burst: 400, concurrency: 256, maxBodyBytes: 5_242_880, maxBatch: 100 };
 let pki: TestPki;
 let chain: TestChain;
-let issuers: DoorConfigInput['issuers'];
+let issuers: GatewayConfigInput['issuers'];
 
 beforeAll(async () => {
   pki = await TestPki.create();
@@ -62,15 +65,15 @@ beforeAll(async () => {
   issuers = (await makeIssuer()).config;
   // The CA must outlast the three days of remaining validity that the control requires.
   const now = new Date();
-  Object.assign(pki, { organization: await createAuthority({ commonName: 'organization', now, days: 60 }) });
+  Object.assign(pki, { organization: await createCa({ commonName: 'organization', now, days: 60 }) });
   writeFileSync(pki.file('organization-ca.crt'), pki.organization.certificatePem);
   await renew();
 });
 
 /** Replaces the gateway's certificate with one from this CA. */
-async function renew(authority = pki.organization): Promise<void> {
+async function renew(ca = pki.organization): Promise<void> {
   const { certificatePem, keyPem } = await issueCertificate({
-    authority,
+    ca,
     now: new Date(),
     days: 30,
     commonName: 'test',
@@ -87,76 +90,79 @@ afterAll(async () => {
   pki?.remove();
 });
 
-async function open(changes: Partial<DoorConfigInput> = {}): Promise<RunningDoor> {
+async function open(changes: Partial<GatewayConfigInput> = {}): Promise<RunningGateway> {
   const config = testConfig(pki, { issuers, upstream: { http: chain.url }, cors: { origins: [ORIGIN] }, ...changes });
-  return startDoor(config, log, { tlsPollMs: 200 });
+  return startGateway(config, log, { tlsPollMs: 200 });
 }
 
-async function evidenceOf(door: RunningDoor): Promise<Evidence> {
+async function evidenceOf(gateway: RunningGateway): Promise<Evidence> {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
-  const reply = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
+  const reply = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
   if (reply.status !== 200) throw new Error(`/evidence answered ${reply.status}`);
   return reply.body as Evidence;
 }
 
 const spec = { rpc: { cors: [ORIGIN], clients: [], limits: LIMITS } };
 /** Builds the operator's observations of this gateway. */
-const look = (door: () => RunningDoor) => async () =>
-  seen({ nodes: [node({ spec, pod: now(pod()), evidence: now(await evidenceOf(door())) })] });
+const observe = (gateway: () => RunningGateway) => async () =>
+  observations({ nodes: [node({ spec, pod: reading(pod()), evidence: reading(await evidenceOf(gateway())) })] });
 
 test('client.tls fails while the gateway has a certificate from another CA', async () => {
-  const door = await open();
+  const gateway = await open();
   const files = readTlsFiles(pki.tls);
-  const evidence = await evidenceOf(door);
-  const lookAtTls = async () => {
+  const evidence = await evidenceOf(gateway);
+  const observeTls = async () => {
     // Probe as the gateway's evidence collector does, but without its cache of a few seconds.
     const own = readTlsFiles(pki.tls);
     const listeners = await Promise.all([
-      tryListener({ name: 'door', port: door.ports.door, mutual: false }, own),
-      tryListener({ name: 'ops', port: door.ports.ops, mutual: true }, { ...own, cert: files.cert, key: files.key }),
+      probeListener({ name: 'door', port: gateway.ports.door, mutual: false }, own),
+      probeListener(
+        { name: 'ops', port: gateway.ports.ops, mutual: true },
+        { ...own, cert: files.cert, key: files.key },
+      ),
     ]);
-    return seen({ nodes: [node({ evidence: now({ ...evidence, listeners }) })] });
+    return observations({ nodes: [node({ evidence: reading({ ...evidence, listeners }) })] });
   };
   try {
-    await becomes('client.tls', lookAtTls, 'Pass', /TLS 1\.2/);
-    await renew(await createAuthority({ commonName: 'stranger', now: new Date(), days: 60 }));
-    await becomes('client.tls', lookAtTls, 'Fail', /gateway port .*(\bCA\b|handshake)/);
+    await waitForVerdict('client.tls', observeTls, 'Pass', /TLS 1\.2/);
+    await renew(await createCa({ commonName: 'stranger', now: new Date(), days: 60 }));
+    await waitForVerdict('client.tls', observeTls, 'Fail', /gateway port .*(\bCA\b|handshake)/);
     await renew();
-    await becomes('client.tls', lookAtTls, 'Pass', /TLS 1\.2/);
+    await waitForVerdict('client.tls', observeTls, 'Pass', /TLS 1\.2/);
   } finally {
     await renew();
-    await door.stop();
+    await gateway.stop();
   }
 }, 120_000);
 
 test('client.cors fails while the gateway allows an undeclared origin', async () => {
-  let door = await open();
-  const lookAtDoor = look(() => door);
-  await becomes('client.cors', lookAtDoor, 'Pass');
-  await door.stop();
-  door = await open({ cors: { origins: [ORIGIN, 'https://evil.example'] } });
-  await becomes('client.cors', lookAtDoor, 'Fail', /spec\.rpc\.cors/);
-  await door.stop();
-  door = await open();
-  await becomes('client.cors', lookAtDoor, 'Pass');
-  await door.stop();
+  let gateway = await open();
+  const observeGateway = observe(() => gateway);
+  await waitForVerdict('client.cors', observeGateway, 'Pass');
+  await gateway.stop();
+  gateway = await open({ cors: { origins: [ORIGIN, 'https://evil.example'] } });
+  await waitForVerdict('client.cors', observeGateway, 'Fail', /spec\.rpc\.cors/);
+  await gateway.stop();
+  gateway = await open();
+  await waitForVerdict('client.cors', observeGateway, 'Pass');
+  await gateway.stop();
 });
 
 test("host.dos fails while the gateway's limits differ from the spec", async () => {
-  let door = await open();
-  const lookAtDoor = look(() => door);
-  await becomes('host.dos', lookAtDoor, 'Pass');
-  await door.stop();
-  door = await open({ limits: { ...LIMITS, burst: 5_000, concurrency: 5_000 } });
-  await becomes('host.dos', lookAtDoor, 'Fail', /spec\.rpc\.limits \(burst, concurrency\)/);
-  await door.stop();
-  door = await open();
-  await becomes('host.dos', lookAtDoor, 'Pass');
-  await door.stop();
+  let gateway = await open();
+  const observeGateway = observe(() => gateway);
+  await waitForVerdict('host.dos', observeGateway, 'Pass');
+  await gateway.stop();
+  gateway = await open({ limits: { ...LIMITS, burst: 5_000, concurrency: 5_000 } });
+  await waitForVerdict('host.dos', observeGateway, 'Fail', /spec\.rpc\.limits \(burst, concurrency\)/);
+  await gateway.stop();
+  gateway = await open();
+  await waitForVerdict('host.dos', observeGateway, 'Pass');
+  await gateway.stop();
 }, 180_000);
 
 test("client.authorization and hsm.trust fail while the gateway's port accepts unauthenticated requests", async () => {
-  const door = await open();
+  const gateway = await open();
   const files = readTlsFiles(pki.tls);
   const lax: Server = createServer({ cert: files.cert, key: files.key }, (request, response) => {
     request
@@ -167,27 +173,27 @@ test("client.authorization and hsm.trust fail while the gateway's port accepts u
   });
   lax.listen(0, '127.0.0.1');
   await once(lax, 'listening');
-  let port = door.ports.door;
+  let port = gateway.ports.door;
   const config = testConfig(pki, { issuers, upstream: { http: chain.url }, cors: { origins: [ORIGIN] } });
   const none = { call: async () => [] } as never;
-  const lookAtPort = async () => {
-    const tried = await tryDoor({ config, port: () => port, tls: () => files, chain: none } as never);
-    const evidence = now({ ...(await evidenceOf(door)), door: tried });
-    return seen({ nodes: [node({ spec, evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
+  const observePort = async () => {
+    const tried = await probeGateway({ config, port: () => port, tls: () => files, chain: none } as never);
+    const evidence = reading({ ...(await evidenceOf(gateway)), door: tried });
+    return observations({ nodes: [node({ spec, evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
   };
   try {
-    await becomes('client.authorization', lookAtPort, 'Pass');
-    await becomes('hsm.trust', lookAtPort, 'Pass');
+    await waitForVerdict('client.authorization', observePort, 'Pass');
+    await waitForVerdict('hsm.trust', observePort, 'Pass');
     port = (lax.address() as { port: number }).port;
-    await becomes('client.authorization', lookAtPort, 'Fail', /token/);
-    await becomes('hsm.trust', lookAtPort, 'Fail', /issuer/);
-    port = door.ports.door;
-    await becomes('hsm.trust', lookAtPort, 'Pass');
-    await becomes('client.authorization', lookAtPort, 'Pass');
+    await waitForVerdict('client.authorization', observePort, 'Fail', /token/);
+    await waitForVerdict('hsm.trust', observePort, 'Fail', /issuer/);
+    port = gateway.ports.door;
+    await waitForVerdict('hsm.trust', observePort, 'Pass');
+    await waitForVerdict('client.authorization', observePort, 'Pass');
   } finally {
     lax.closeAllConnections();
     lax.close();
-    await door.stop();
+    await gateway.stop();
   }
 });
 
@@ -197,13 +203,13 @@ describe('a signing gateway', () => {
   const honest = { key: accountCheckpointKey(hsm, hsm.account) };
   let parts: { key: CheckpointKey } = honest;
   /** While true, the proxy in front of the chain reports a balance of 1 ether for every account. */
-  let lies = false;
+  let fakesBalance = false;
   const geth = createNode(async (request, response) => {
     const body = await text(request);
     const { id, method } = JSON.parse(body);
     const headers = { 'content-type': 'application/json' };
     const answer =
-      lies && method === 'eth_getBalance'
+      fakesBalance && method === 'eth_getBalance'
         ? JSON.stringify({ jsonrpc: '2.0', id, result: '0xde0b6b3a7640000' })
         : await (await fetch(chain.url, { method: 'POST', headers, body })).text();
     response.writeHead(200, headers).end(answer);
@@ -228,38 +234,38 @@ describe('a signing gateway', () => {
   });
 
   /** Runs the gateway's self-tests against the current chain and HSM, and returns the observations. */
-  const look = async () => {
+  const observe = async () => {
     const audit = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
     const selfTests = await run({ organization: 'alpha', queries: store, audit, written, chain: upstream, ...parts });
-    const evidence = now({ ...emptyEvidence, door: { ...emptyDoor, selfTests } });
-    return seen({ nodes: [node({ evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
+    const evidence = reading({ ...emptyEvidence, door: { ...emptyGateway, selfTests } });
+    return observations({ nodes: [node({ evidence })], signers: [signer([{ name: 'alpha-member', evidence }])] });
   };
 
   test('user.passwords fails while a password is stored in the database', async () => {
-    await becomes('user.passwords', look, 'Pass');
-    await becomes('hsm.user-secrets', look, 'Pass');
+    await waitForVerdict('user.passwords', observe, 'Pass');
+    await waitForVerdict('hsm.user-secrets', observe, 'Pass');
     await store.query('INSERT INTO credential_failures (key, failures, last_at) VALUES ($1, 1, now())', [
       `alice typed ${CANARY}`,
     ]);
-    await becomes('user.passwords', look, 'Fail', /self-test.*failed/);
+    await waitForVerdict('user.passwords', observe, 'Fail', /self-test.*failed/);
     await store.query('DELETE FROM credential_failures', []);
-    await becomes('user.passwords', look, 'Pass');
+    await waitForVerdict('user.passwords', observe, 'Pass');
   }, 120_000);
 
   test("user.passwords fails when a password is in the gateway's log or in a file", async () => {
     written.log.write(`{"msg":"alice typed ${CANARY}"}\n`);
-    await becomes('user.passwords', look, 'Fail', /self-test.*failed/);
+    await waitForVerdict('user.passwords', observe, 'Fail', /self-test.*failed/);
     // A new log simulates a restart of the gateway.
     written = { log: new ChainedLog({ write: () => true }, 'door', CANARY), folder };
-    await becomes('user.passwords', look, 'Pass');
+    await waitForVerdict('user.passwords', observe, 'Pass');
     writeFileSync(join(folder, 'core'), `alice typed ${CANARY}`);
-    await becomes('user.passwords', look, 'Fail', /self-test.*failed/);
+    await waitForVerdict('user.passwords', observe, 'Fail', /self-test.*failed/);
     rmSync(join(folder, 'core'));
-    await becomes('user.passwords', look, 'Pass');
+    await waitForVerdict('user.passwords', observe, 'Pass');
   }, 120_000);
 
   test('hsm.user-secrets fails while PBKDF2 ignores the password', async () => {
-    await becomes('hsm.user-secrets', look, 'Pass');
+    await waitForVerdict('hsm.user-secrets', observe, 'Pass');
     const { pbkdf2 } = crypto;
     /** Reloads the self-tests with this PBKDF2 implementation. */
     const startWith = async (library: typeof pbkdf2) => {
@@ -270,11 +276,11 @@ describe('a signing gateway', () => {
     };
     try {
       await startWith((_, ...rest) => pbkdf2('', ...rest));
-      await becomes('hsm.user-secrets', look, 'Fail', /self-test.*failed/);
+      await waitForVerdict('hsm.user-secrets', observe, 'Fail', /self-test.*failed/);
     } finally {
       await startWith(pbkdf2);
     }
-    await becomes('hsm.user-secrets', look, 'Pass');
+    await waitForVerdict('hsm.user-secrets', observe, 'Pass');
   }, 120_000);
 
   test('logs.backup fails while an audit log entry is modified', async () => {
@@ -287,7 +293,7 @@ describe('a signing gateway', () => {
     const sign = async (rule: string) => {
       const origin = ownOrigin('alpha-member', 'self-test', rule);
       await audit.commit([auditEntry(origin, key.name()!, randomBytes(32), { kind: 'self-test', signatures: 1 })]);
-      await checkpoints.look();
+      await checkpoints.poll();
     };
     /** Modifies audit entries as the database's owner could, by disabling the triggers. */
     const change = async (from: string, to: string) => {
@@ -297,52 +303,55 @@ describe('a signing gateway', () => {
     };
     const time = new Date().toISOString();
     const newest = { name: 'nightly-1', time, verified: true, contents: ['AuditLog'] };
-    const backup = { name: 'nightly', store: now({ newest, damaged: [] }) };
-    const lookAtLog = async () => {
-      await check.look();
-      await check.lookBack();
-      const metrics = now(metricsSeen(await registry.metrics()));
-      return seen({ organization: { backups: now([backup]) }, signers: [signer([{ name: 'alpha-member', metrics }])] });
+    const backup = { name: 'nightly', store: reading({ newest, damaged: [] }) };
+    const observeAuditLog = async () => {
+      await check.verifyTail();
+      await check.verifyHistory();
+      const metrics = reading(parseMetrics(await registry.metrics()));
+      return observations({
+        organization: { backups: reading([backup]) },
+        signers: [signer([{ name: 'alpha-member', metrics }])],
+      });
     };
     await sign('the first');
-    await becomes('logs.backup', lookAtLog, 'Pass');
+    await waitForVerdict('logs.backup', observeAuditLog, 'Pass');
     await sign('for alice');
     await change('for alice', 'for malice');
-    await becomes('logs.backup', lookAtLog, 'Fail', /changed/);
+    await waitForVerdict('logs.backup', observeAuditLog, 'Fail', /changed/);
     await change('for malice', 'for alice');
-    await becomes('logs.backup', lookAtLog, 'Pass');
+    await waitForVerdict('logs.backup', observeAuditLog, 'Pass');
     // Modify an entry that an earlier check has already verified.
     await change('the first', 'the last');
-    await becomes('logs.backup', lookAtLog, 'Fail', /changed/);
+    await waitForVerdict('logs.backup', observeAuditLog, 'Fail', /changed/);
     await change('the last', 'the first');
-    await becomes('logs.backup', lookAtLog, 'Pass');
+    await waitForVerdict('logs.backup', observeAuditLog, 'Pass');
   }, 120_000);
 
   test('hsm.funds fails while the node reports a false balance', async () => {
-    await becomes('hsm.funds', look, 'Pass');
-    lies = true;
-    await becomes('hsm.funds', look, 'Fail', /self-test.*failed/);
-    lies = false;
-    await becomes('hsm.funds', look, 'Pass');
+    await waitForVerdict('hsm.funds', observe, 'Pass');
+    fakesBalance = true;
+    await waitForVerdict('hsm.funds', observe, 'Fail', /self-test.*failed/);
+    fakesBalance = false;
+    await waitForVerdict('hsm.funds', observe, 'Pass');
   }, 120_000);
 
   test('hsm.low-s fails while signatures have a high s', async () => {
-    await becomes('hsm.low-s', look, 'Pass');
+    await waitForVerdict('hsm.low-s', observe, 'Pass');
     const sign = async (digest: Uint8Array) => {
       const { s, ...rest } = await honest.key.sign(digest);
       return { ...rest, s: `0x${(CURVE_ORDER - BigInt(s)).toString(16)}` as const };
     };
     parts = { key: { ...honest.key, sign } };
-    await becomes('hsm.low-s', look, 'Fail', /self-test.*failed/);
+    await waitForVerdict('hsm.low-s', observe, 'Fail', /self-test.*failed/);
     parts = honest;
-    await becomes('hsm.low-s', look, 'Pass');
+    await waitForVerdict('hsm.low-s', observe, 'Pass');
   }, 120_000);
 });
 
 /** Order n of secp256k1. If s is a valid signature value, so is n - s. */
 const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
-const signer = (gateways: readonly DoorSeen[]): SignerSeen => ({
+const signer = (gateways: readonly GatewayObservation[]): SignerObservation => ({
   kind: 'HsmSigner',
   namespace: 'demo-alpha',
   name: 'alpha-signer',
@@ -357,7 +366,7 @@ const emptyEvidence: Evidence = {
   processes: [],
   missing: [],
 } as never;
-const emptyDoor = {
+const emptyGateway = {
   time: new Date().toISOString(),
   limits: LIMITS,
   origins: [],

@@ -12,7 +12,7 @@ import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fix
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { becomes, node, now, pod, seen } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './world.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 
@@ -38,7 +38,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const look = (network: () => LocalNetwork) => async () => {
+  const observe = (network: () => LocalNetwork) => async () => {
     const [first] = network().nodes;
     const ask = <T>(method: string) => network().call<T>(first!, method);
     const command = first!.folder;
@@ -49,33 +49,33 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
       ask<string>('web3_clientVersion'),
     ]);
     const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command }]);
-    const door = { accounts, modules: Object.keys(modules), limits: {}, origins: [], neverExposed: [] };
-    return seen({
+    const gateway = { accounts, modules: Object.keys(modules), limits: {}, origins: [], neverExposed: [] };
+    return observations({
       nodes: [
         node({
-          pod: now(pod()),
-          evidence: now({ ...processes, door }) as never,
-          status: now({ time: '', reachable: true, validators, clientVersion }) as never,
+          pod: reading(pod()),
+          evidence: reading({ ...processes, door: gateway }) as never,
+          status: reading({ time: '', reachable: true, validators, clientVersion }) as never,
         }),
       ],
     });
   };
 
   test('client.no-unlocked-accounts fails for a node that unlocks an account', async () => {
-    await becomes(
+    await waitForVerdict(
       'client.no-unlocked-accounts',
-      look(() => good),
+      observe(() => good),
       'Pass',
     );
-    await becomes(
+    await waitForVerdict(
       'client.no-unlocked-accounts',
-      look(() => unlocked),
+      observe(() => unlocked),
       'Fail',
       /--unlock/,
     );
-    await becomes(
+    await waitForVerdict(
       'client.no-unlocked-accounts',
-      look(() => good),
+      observe(() => good),
       'Pass',
     );
   });
@@ -83,22 +83,22 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
   test('consortium.members-known and client.discovery fail while an unknown peer is connected', async () => {
     // The nodes admit each other, but only the first is declared in the consortium.
     const network = await LocalNetwork.start(binary!, { validators: 1, members: 1 });
-    const [known, stranger] = network.nodes as [LocalNode, LocalNode];
-    const lookAtPeers = async () => {
+    const [known, unknownPeer] = network.nodes as [LocalNode, LocalNode];
+    const observePeers = async () => {
       const peers = await network.call<{ enode: string }[]>(known, 'admin_peers');
       const peerIds = peers.map(({ enode }) => /^enode:\/\/([0-9a-f]{128})@/.exec(enode)![1]!);
       const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command: known.folder }]);
-      const status = now({ time: '', reachable: true, peerIds, enodeId: known.key.publicKey }) as never;
-      return seen({ nodes: [node({ evidence: now(processes) as never, status })] });
+      const status = reading({ time: '', reachable: true, peerIds, enodeId: known.key.publicKey }) as never;
+      return observations({ nodes: [node({ evidence: reading(processes) as never, status })] });
     };
     try {
-      await becomes('consortium.members-known', lookAtPeers, 'Fail', /\bpeer\b.*member/);
-      await becomes('client.discovery', lookAtPeers, 'Fail', /\bpeer\b.*member/);
-      await network.stop(stranger, 'SIGTERM');
-      await becomes('consortium.members-known', lookAtPeers, 'Pass');
-      await becomes('client.discovery', lookAtPeers, 'Pass');
-      await network.run(stranger);
-      await becomes('consortium.members-known', lookAtPeers, 'Fail', /\bpeer\b.*member/);
+      await waitForVerdict('consortium.members-known', observePeers, 'Fail', /\bpeer\b.*member/);
+      await waitForVerdict('client.discovery', observePeers, 'Fail', /\bpeer\b.*member/);
+      await network.stop(unknownPeer, 'SIGTERM');
+      await waitForVerdict('consortium.members-known', observePeers, 'Pass');
+      await waitForVerdict('client.discovery', observePeers, 'Pass');
+      await network.run(unknownPeer);
+      await waitForVerdict('consortium.members-known', observePeers, 'Fail', /\bpeer\b.*member/);
     } finally {
       await network.remove();
     }
@@ -107,26 +107,31 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
   test('consortium.bft fails while one of four validators is voted out', async () => {
     const network = await LocalNetwork.start(binary!, { validators: 4 });
     const [first, ...others] = network.nodes as [LocalNode, ...LocalNode[]];
-    const lookAtAll = async () => {
+    const observeAll = async () => {
       const nodes = network.nodes.map(async ({ key, ...rest }, at) => {
         const validators = await network.call<string[]>({ key, ...rest }, 'istanbul_getValidators');
         const address = key.address.toLowerCase();
         const status = { reachable: true, address, validators, genesisHash: '0x1', configHash: 'a' };
         const name = `node-${at}`;
         // Each organization has its own Kubernetes node, as in Production.
-        return node({ name, organization: name, pod: now(pod({ kubeNode: name })), status: now(status) as never });
+        return node({
+          name,
+          organization: name,
+          pod: reading(pod({ kubeNode: name })),
+          status: reading(status) as never,
+        });
       });
       const kubeNodes = network.nodes.map((_, at) => ({ name: `node-${at}`, zone: `zone-${at}` }));
-      return seen({ nodes: await Promise.all(nodes), cluster: { kubeNodes: now(kubeNodes) } });
+      return observations({ nodes: await Promise.all(nodes), cluster: { kubeNodes: reading(kubeNodes) } });
     };
     const vote = (into: boolean) =>
       Promise.all(others.map((one) => network.call(one, 'istanbul_propose', [first.key.address, into])));
     try {
-      await becomes('consortium.bft', lookAtAll, 'Pass');
+      await waitForVerdict('consortium.bft', observeAll, 'Pass');
       await vote(false);
-      await becomes('consortium.bft', lookAtAll, 'Fail', /faulty/);
+      await waitForVerdict('consortium.bft', observeAll, 'Fail', /faulty/);
       await vote(true);
-      await becomes('consortium.bft', lookAtAll, 'Pass');
+      await waitForVerdict('consortium.bft', observeAll, 'Pass');
     } finally {
       await network.remove();
     }
@@ -140,14 +145,14 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     const { address } = first.key;
     const spec = { validators: [{ organization: 'alpha', address }] };
     const declared = { name: 'alpha', hosted: true, sla: { availability: '70' } } as never;
-    const look = async () =>
-      seen({ spec, organization: { declared }, nodes: [node({ status: now(await status.get()) })] });
+    const observe = async () =>
+      observations({ spec, organization: { declared }, nodes: [node({ status: reading(await status.get()) })] });
     try {
-      await becomes('consortium.sla', look, 'Pass', /70 %/);
+      await waitForVerdict('consortium.sla', observe, 'Pass', /70 %/);
       await network.stop(first, 'SIGKILL');
-      await becomes('consortium.sla', look, 'Fail', /70 %/);
+      await waitForVerdict('consortium.sla', observe, 'Fail', /70 %/);
       await network.run(first);
-      await becomes('consortium.sla', look, 'Pass', /70 %/);
+      await waitForVerdict('consortium.sla', observe, 'Pass', /70 %/);
     } finally {
       await upstream.close();
       await network.remove();
@@ -162,13 +167,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
       const clientVersion = await network.call<string>(only, 'web3_clientVersion');
       const validators = await network.call<string[]>(only, 'istanbul_getValidators').catch(() => undefined);
       const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command: only.folder }]);
-      const status = now({ time: '', reachable: true, clientVersion, ...(validators && { validators }) }) as never;
-      return seen({ nodes: [node({ evidence: now(processes) as never, status })] });
+      const status = reading({ time: '', reachable: true, clientVersion, ...(validators && { validators }) }) as never;
+      return observations({ nodes: [node({ evidence: reading(processes) as never, status })] });
     };
     try {
-      await becomes('client.no-raft', consensus(good), 'Pass');
-      await becomes('client.no-raft', consensus(raft), 'Fail', /--raft/);
-      await becomes('client.no-raft', consensus(good), 'Pass');
+      await waitForVerdict('client.no-raft', consensus(good), 'Pass');
+      await waitForVerdict('client.no-raft', consensus(raft), 'Fail', /--raft/);
+      await waitForVerdict('client.no-raft', consensus(good), 'Pass');
     } finally {
       await raft.remove();
     }
@@ -187,23 +192,23 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
       expires: '2999-12-31',
     }));
     const geth = { name: 'geth', image: '', digest: `sha256:${'a'.repeat(64)}`, running: true };
-    const lookAt = (version: () => Promise<unknown>) => async () => {
-      const status = now({ time: '', reachable: true, clientVersion: await version() }) as never;
-      return seen({
+    const observeVersion = (version: () => Promise<unknown>) => async () => {
+      const status = reading({ time: '', reachable: true, clientVersion: await version() }) as never;
+      return observations({
         spec: { attestations: attested },
-        nodes: [node({ pod: now(pod({ containers: [geth] })), status })],
+        nodes: [node({ pod: reading(pod({ containers: [geth] })), status })],
       });
     };
-    const ours = lookAt(() => good.call(first, 'web3_clientVersion'));
-    const strange = lookAt(() => other.rpc('web3_clientVersion'));
+    const ours = observeVersion(() => good.call(first, 'web3_clientVersion'));
+    const otherClient = observeVersion(() => other.rpc('web3_clientVersion'));
     try {
       // A release past its end of support needs an attestation that it was reviewed.
-      await becomes('host.patched', ours, 'Attested');
-      await becomes('client.patched', ours, 'Attested');
-      await becomes('host.patched', strange, 'Fail', /know.*version/);
-      await becomes('client.patched', strange, 'Fail', /know.*version/);
-      await becomes('host.patched', ours, 'Attested');
-      await becomes('client.patched', ours, 'Attested');
+      await waitForVerdict('host.patched', ours, 'Attested');
+      await waitForVerdict('client.patched', ours, 'Attested');
+      await waitForVerdict('host.patched', otherClient, 'Fail', /know.*version/);
+      await waitForVerdict('client.patched', otherClient, 'Fail', /know.*version/);
+      await waitForVerdict('host.patched', ours, 'Attested');
+      await waitForVerdict('client.patched', ours, 'Attested');
     } finally {
       await other.stop();
     }

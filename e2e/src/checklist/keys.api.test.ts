@@ -8,15 +8,15 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
-import type { TesseraSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
-import { observeLeftKeys } from '@quorum-operator/operator/controllers/checklist/observe/left-keys.ts';
-import { observeManagerKeys } from '@quorum-operator/operator/controllers/checklist/observe/manager-keys.ts';
+import type { TesseraObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { observeLeftoverKeys } from '@quorum-operator/operator/controllers/checklist/observe/left-keys.ts';
+import { observeTesseraKeys } from '@quorum-operator/operator/controllers/checklist/observe/manager-keys.ts';
 import { Readings } from '@quorum-operator/operator/controllers/checklist/observe/readings.ts';
 import { observeCredentials } from '@quorum-operator/operator/controllers/checklist/observe/vault-credentials.ts';
 import { generateTesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, test } from 'vitest';
-import { becomes, node, now, pod, seen } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './world.ts';
 
 const unique = Date.now().toString(36);
 const ORGANIZATIONS = ['alpha', 'bravo'] as const;
@@ -37,15 +37,15 @@ const vaultKey = (secretName: string) => ({
     },
   },
 });
-const keepAt = (organization: string, secretName: string) =>
+const setVaultPath = (organization: string, secretName: string) =>
   client.patch(
     TESSERANODES,
     { name: 'manager', namespace: namespaceOf(organization) },
     { spec: { keys: [vaultKey(secretName)] } },
   );
-const logInAs = async (organization: string, who: string) => {
+const logInAs = async (organization: string, role: string) => {
   const login = { name: 'login', namespace: namespaceOf(organization) };
-  await client.patch(SECRETS, login, { stringData: { roleId: who, secretId: `secret of ${who}` } });
+  await client.patch(SECRETS, login, { stringData: { roleId: role, secretId: `secret of ${role}` } });
 };
 
 beforeAll(async () => {
@@ -76,47 +76,47 @@ afterAll(async () => {
 });
 
 /** Observes both organizations with fresh readings on every call. */
-async function look() {
+async function observe() {
   const deps = { client, informers: { of: () => ({ get: () => undefined }) } } as never;
-  const tesseras = ORGANIZATIONS.map(async (organization): Promise<TesseraSeen> => {
+  const tesseras = ORGANIZATIONS.map(async (organization): Promise<TesseraObservation> => {
     const namespace = namespaceOf(organization);
     const found = await client.get(TESSERANODES, { name: 'manager', namespace });
     const declared = found!;
     const readings = new Readings(() => new Date());
-    const keys = await observeManagerKeys(deps, readings, declared);
+    const keys = await observeTesseraKeys(deps, readings, declared);
     return {
       kind: 'TesseraNode',
       namespace,
       name: 'manager',
       organization,
       declared,
-      pods: [{ name: 'manager-0', pod: now(pod()) }],
-      leftKeys: await observeLeftKeys(deps, readings, declared, keys),
+      pods: [{ name: 'manager-0', pod: reading(pod()) }],
+      leftKeys: await observeLeftoverKeys(deps, readings, declared, keys),
       ...(await observeCredentials(deps, readings, declared)),
     };
   });
-  return seen({ nodes: [node()], tesseras: await Promise.all(tesseras) });
+  return observations({ nodes: [node()], tesseras: await Promise.all(tesseras) });
 }
 
 test('tessera.keys fails while a Secret contains an unencrypted private key', async () => {
-  await becomes('tessera.keys', look, 'Pass');
+  await waitForVerdict('tessera.keys', observe, 'Pass');
   const metadata = { name: 'copy', namespace: namespaceOf('alpha') };
   const data = { 'old.key': Buffer.from(key.privateKey.toString('base64')).toString('base64') };
   await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, data });
-  await becomes('tessera.keys', look, 'Fail', /unencrypted/);
+  await waitForVerdict('tessera.keys', observe, 'Fail', /unencrypted/);
   await client.delete(SECRETS, metadata);
-  await becomes('tessera.keys', look, 'Pass');
+  await waitForVerdict('tessera.keys', observe, 'Pass');
 }, 200_000);
 
 test('tessera.single-tenancy fails while two organizations share a vault path or a login', async () => {
   const good = /no vault path, credential or token is shared/;
-  await becomes('tessera.single-tenancy', look, 'Pass', good);
-  await keepAt('bravo', 'alpha');
-  await becomes('tessera.single-tenancy', look, 'Fail', /vault\.example\/payloads\/alpha/);
-  await keepAt('bravo', 'bravo');
-  await becomes('tessera.single-tenancy', look, 'Pass', good);
+  await waitForVerdict('tessera.single-tenancy', observe, 'Pass', good);
+  await setVaultPath('bravo', 'alpha');
+  await waitForVerdict('tessera.single-tenancy', observe, 'Fail', /vault\.example\/payloads\/alpha/);
+  await setVaultPath('bravo', 'bravo');
+  await waitForVerdict('tessera.single-tenancy', observe, 'Pass', good);
   await logInAs('bravo', 'alpha');
-  await becomes('tessera.single-tenancy', look, 'Fail', /roleId/);
+  await waitForVerdict('tessera.single-tenancy', observe, 'Fail', /roleId/);
   await logInAs('bravo', 'bravo');
-  await becomes('tessera.single-tenancy', look, 'Pass', good);
+  await waitForVerdict('tessera.single-tenancy', observe, 'Pass', good);
 }, 200_000);

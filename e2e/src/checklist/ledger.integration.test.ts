@@ -1,17 +1,17 @@
 /** Tests the controls about ledger queries by stopping and restarting a real chain, gateway and observer. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import type { SignerSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
-import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import type { SignerObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { OPERATOR_URI, post, TestPki, testConfig } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { ManualChain, observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { becomes, node, now, seen } from './world.ts';
+import { node, observations, reading, waitForVerdict } from './world.ts';
 
 /** The signer whose gateways run the observer. */
-const signer: SignerSeen = {
+const signer: SignerObservation = {
   kind: 'HsmSigner',
   namespace: 'demo-alpha',
   name: 'alpha-signer',
@@ -52,16 +52,19 @@ describe('the ledger observer', () => {
   test.each(['logs.accounts', 'logs.rates', 'logs.contracts', 'logs.consensus'])(
     '%s fails while no observer runs',
     async (id) => {
-      const look = async () =>
-        seen({ nodes: [node({ metrics: now(metricsSeen(await observing.registry.metrics())) })], signers: [signer] });
-      await becomes(id, look, 'Pass', /query/);
+      const scrape = async () =>
+        observations({
+          nodes: [node({ metrics: reading(parseMetrics(await observing.registry.metrics())) })],
+          signers: [signer],
+        });
+      await waitForVerdict(id, scrape, 'Pass', /query/);
       await observing.observer.stop();
-      await becomes(id, look, 'Fail', /gateway.*observes/);
+      await waitForVerdict(id, scrape, 'Fail', /gateway.*observes/);
       start();
       // A new observer resumes where the previous one stopped, and counts only new blocks.
       await chain.send(ManualChain.account(1), ManualChain.account(2));
       await chain.mine();
-      await becomes(id, look, 'Pass', /query/);
+      await waitForVerdict(id, scrape, 'Pass', /query/);
     },
     180_000,
   );
@@ -69,31 +72,31 @@ describe('the ledger observer', () => {
 
 describe('a gateway without a signer', () => {
   let pki: TestPki;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let geth: Server;
-  let answers = true;
+  let responds = true;
 
   beforeAll(async () => {
     pki = await TestPki.create();
-    geth = gethBefore(chain.anvil.url, () => answers);
+    geth = gethProxy(chain.anvil.url, () => responds);
     geth.listen(0, '127.0.0.1');
     await once(geth, 'listening');
     const { port } = geth.address() as { port: number };
-    door = await startDoor(testConfig(pki, { upstream: { http: `http://127.0.0.1:${port}` } }), silent);
+    gateway = await startGateway(testConfig(pki, { upstream: { http: `http://127.0.0.1:${port}` } }), silent);
     await chain.mine();
   }, 60_000);
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     geth?.closeAllConnections();
     geth?.close();
     pki?.remove();
   });
 
   /** Scrapes the gateway's metrics, as Prometheus and the operator do. */
-  const look = async () => {
+  const scrape = async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
-    const { text } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/metrics', client });
-    return seen({ nodes: [node({ metrics: now(metricsSeen(text)) })] });
+    const { text } = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/metrics', client });
+    return observations({ nodes: [node({ metrics: reading(parseMetrics(text)) })] });
   };
 
   test.each([
@@ -104,23 +107,23 @@ describe('a gateway without a signer', () => {
     '%s fails while geth does not respond',
     async (id, good, bad) => {
       await chain.mine();
-      await becomes(id, look, 'Pass', good);
-      answers = false;
-      await becomes(id, look, 'Fail', bad);
-      answers = true;
+      await waitForVerdict(id, scrape, 'Pass', good);
+      responds = false;
+      await waitForVerdict(id, scrape, 'Fail', bad);
+      responds = true;
       await chain.mine();
-      await becomes(id, look, 'Pass', good);
+      await waitForVerdict(id, scrape, 'Pass', good);
     },
     200_000,
   );
 });
 
 /** A proxy in front of anvil that adds the GoQuorum admin methods that anvil lacks. */
-function gethBefore(url: string, answers: () => boolean): Server {
+function gethProxy(url: string, responds: () => boolean): Server {
   return createServer(async (request, response) => {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
-    if (!answers()) return void response.destroy();
+    if (!responds()) return void response.destroy();
     const asked = JSON.parse(Buffer.concat(chunks).toString());
     const own = { admin_peers: [], admin_nodeInfo: { enode: `enode://${'a'.repeat(128)}@127.0.0.1:30303` } };
     const reply = async (call: { id: unknown; method: string }) => {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
 import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidence/sockets.ts';
 import { afterEach, describe, test, vi } from 'vitest';
-import { becomes, node, now, pod, seen } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './world.ts';
 
 /** Python script that sets no_new_privs, a seccomp filter and a UID as in a pod, and then sleeps. */
 const confined = `
@@ -78,14 +78,14 @@ function start({
 }
 
 /** Observes a simulated pod whose /proc contains only these processes. */
-function look(...processes: readonly ChildProcess[]) {
+function observe(...processes: readonly ChildProcess[]) {
   const proc = mkdtempSync(join(tmpdir(), 'pod-'));
   pods.push(proc);
   for (const { pid } of processes) symlinkSync(`/proc/${pid}`, join(proc, `${pid}`));
   const wanted = [{ container: 'geth', uid: UID, command: 'sleep' }];
   return () => {
     const evidence = readEvidence(wanted, { proc, root: '/', now: () => new Date() });
-    return seen({ nodes: [node({ evidence: now(evidence), pod: now(pod()) })] });
+    return observations({ nodes: [node({ evidence: reading(evidence), pod: reading(pod()) })] });
   };
 }
 
@@ -102,10 +102,10 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
     ['has no seccomp filter', { seccomp: false }, /geth: .*seccomp/],
     ['may write to its root file system', { readOnlyRoot: false }, /geth: .*file system/],
   ])('host.hardened fails for a process that %s', async (_, wrong, reason) => {
-    const good = look(start({}));
-    await becomes('host.hardened', good, 'Pass');
-    await becomes('host.hardened', look(start(wrong)), 'Fail', reason);
-    await becomes('host.hardened', good, 'Pass');
+    const good = observe(start({}));
+    await waitForVerdict('host.hardened', good, 'Pass');
+    await waitForVerdict('host.hardened', observe(start(wrong)), 'Fail', reason);
+    await waitForVerdict('host.hardened', good, 'Pass');
   });
 
   test.each<[string, Shape]>([
@@ -113,14 +113,14 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
     ['as another user, like an injected container', { uid: 12_345 }],
   ])('host.hardened fails for an extra process in the pod that runs %s', async (_, beside) => {
     const own = start({});
-    await becomes('host.hardened', look(own), 'Pass');
-    await becomes('host.hardened', look(own, start(beside)), 'Fail', /unexpected/);
-    await becomes('host.hardened', look(own), 'Pass');
+    await waitForVerdict('host.hardened', observe(own), 'Pass');
+    await waitForVerdict('host.hardened', observe(own, start(beside)), 'Fail', /unexpected/);
+    await waitForVerdict('host.hardened', observe(own), 'Pass');
   });
 
   test('host.hardened fails for a process with an ambient capability', async () => {
-    const good = look(start({}));
-    await becomes('host.hardened', good, 'Pass');
+    const good = observe(start({}));
+    await waitForVerdict('host.hardened', good, 'Pass');
     serial += 1;
     const seconds = `86${process.pid}.${serial}`;
     const gain = [
@@ -136,31 +136,31 @@ describe.skipIf(obstacle() !== undefined)(`real processes${obstacle() === undefi
     ];
     const gained = spawn('setpriv', [...gain, 'sleep', seconds], { stdio: 'ignore' });
     running.push(gained);
-    await becomes('host.hardened', look(gained), 'Fail', /geth: .*capabilities/);
-    await becomes('host.hardened', good, 'Pass');
+    await waitForVerdict('host.hardened', observe(gained), 'Fail', /geth: .*capabilities/);
+    await waitForVerdict('host.hardened', good, 'Pass');
   });
 
   test.each<[string, Shape, RegExp]>([
     ['a nonzero core limit', { coreLimit: 'unlimited' }, /RLIMIT_CORE .*\b0/],
     ['a nonzero coredump filter', { coredumpFilter: '0x33' }, /coredump_filter/],
   ])('tessera.core-dumps fails for a process with %s', async (_, wrong, reason) => {
-    const good = look(start({}));
-    await becomes('tessera.core-dumps', good, 'Pass');
-    await becomes('tessera.core-dumps', look(start(wrong)), 'Fail', reason);
-    await becomes('tessera.core-dumps', good, 'Pass');
+    const good = observe(start({}));
+    await waitForVerdict('tessera.core-dumps', good, 'Pass');
+    await waitForVerdict('tessera.core-dumps', observe(start(wrong)), 'Fail', reason);
+    await waitForVerdict('tessera.core-dumps', good, 'Pass');
   });
 
   test("host.hardened fails when the container's process has exited", async () => {
-    const alone = look(start({}));
-    await becomes('host.hardened', alone, 'Pass');
+    const alone = observe(start({}));
+    await waitForVerdict('host.hardened', alone, 'Pass');
     for (const child of running.splice(0)) child.kill('SIGKILL');
-    await becomes('host.hardened', alone, 'Fail', /container geth/);
+    await waitForVerdict('host.hardened', alone, 'Fail', /container geth/);
   });
 });
 
 test('host.rpc-firewall fails while an undeclared port is open in the pod', async () => {
   const before = new Set((listeningSockets() ?? []).map(({ address, port }) => `${address}:${port}`));
-  const ingressProbe = now({
+  const ingressProbe = reading({
     from: 'outsider',
     control: { what: 'dns', target: 'dns', port: 53, outcome: 'open' as const },
     tries: [{ what: '8443 of alpha-member', target: 'x', port: 8443, outcome: 'filtered' as const }],
@@ -172,11 +172,11 @@ test('host.rpc-firewall fails while an undeclared port is open in the pod', asyn
     const address = server.address();
     return own().filter(({ port }) => typeof address === 'object' && port === address?.port);
   };
-  const lookAtPorts = () =>
-    seen({ nodes: [node({ evidence: now({ ...readEvidence([]), listening: mine() }), ingressProbe })] });
-  await becomes('host.rpc-firewall', lookAtPorts, 'Pass');
+  const observePorts = () =>
+    observations({ nodes: [node({ evidence: reading({ ...readEvidence([]), listening: mine() }), ingressProbe })] });
+  await waitForVerdict('host.rpc-firewall', observePorts, 'Pass');
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
-  await becomes('host.rpc-firewall', lookAtPorts, 'Fail', /undeclared/);
+  await waitForVerdict('host.rpc-firewall', observePorts, 'Fail', /undeclared/);
   await new Promise((resolve) => server.close(resolve));
-  await becomes('host.rpc-firewall', lookAtPorts, 'Pass');
+  await waitForVerdict('host.rpc-firewall', observePorts, 'Pass');
 });

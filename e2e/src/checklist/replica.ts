@@ -6,14 +6,14 @@ import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { postgresBinaries, type TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 
 export class Replica {
-  readonly #of: TestPostgres;
+  readonly #primary: TestPostgres;
   readonly #data: string;
   readonly #user: { uid?: number; gid?: number };
   #server: ChildProcess | undefined;
 
-  private constructor(of: TestPostgres) {
-    this.#of = of;
-    this.#data = join(of.directory, 'replica');
+  private constructor(primary: TestPostgres) {
+    this.#primary = primary;
+    this.#data = join(primary.directory, 'replica');
     const id = (flag: string) => Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }));
     // Postgres refuses to run as root.
     this.#user = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : {};
@@ -44,11 +44,11 @@ export class Replica {
       `port=${await freePort()}`,
       'fsync=off',
     ];
-    const hba = `hba_file=${join(this.#of.directory, 'hba.conf')}`;
+    const hba = `hba_file=${join(this.#primary.directory, 'hba.conf')}`;
     const options = [...settings, hba, 'wal_retrieve_retry_interval=200ms'].flatMap((one) => ['-c', one]);
     this.#server = spawn(join(postgresBinaries()!, 'postgres'), ['-D', this.#data, ...options], {
       ...this.#user,
-      cwd: this.#of.directory,
+      cwd: this.#primary.directory,
       stdio: 'ignore',
     });
   }

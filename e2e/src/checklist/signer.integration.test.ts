@@ -6,11 +6,11 @@ import { existsSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
-import type { DoorSeen } from '@quorum-operator/operator/controllers/checklist/observations.ts';
-import { metricsSeen } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
+import type { GatewayObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
+import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
-import { lookAtReplication } from '@quorum-operator/signer-sidecar/server/ops/replication.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { observeReplication } from '@quorum-operator/signer-sidecar/server/ops/replication.ts';
 import {
   makeIssuer,
   OPERATOR_URI,
@@ -25,7 +25,7 @@ import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/netw
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Replica } from './replica.ts';
-import { becomes, node, now, seen } from './world.ts';
+import { node, observations, reading, waitForVerdict } from './world.ts';
 
 const log = pino({ level: 'silent' });
 const TOKEN = { label: 'accounts', serial: '0042', pin: 'crypto-user:secret' };
@@ -36,10 +36,10 @@ const day = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString()
 /** A backup from an hour ago and an attestation of the HSM. Built for each check, because readings expire after 60 s. */
 const redundant = () => ({
   organization: {
-    backups: now([
+    backups: reading([
       {
         name: 'nightly',
-        store: now({
+        store: reading({
           newest: {
             name: 'nightly-1',
             time: new Date(Date.now() - 3_600_000).toISOString(),
@@ -74,7 +74,7 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
   let device: NetworkHsm;
   /** A second HSM with the same keys, so that only one gateway can lose its HSM. */
   let twin: string;
-  const gateways: RunningDoor[] = [];
+  const gateways: RunningGateway[] = [];
 
   beforeAll(async () => {
     [pki, chain, database, device] = await Promise.all([
@@ -101,11 +101,11 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
         },
       });
       const hsmTuning = { healthIntervalMs: 2_000, restartMaxMs: 2_000 };
-      gateways.push(await startDoor(config, log, { replicationMs: 1_000, hsmTuning }));
+      gateways.push(await startGateway(config, log, { replicationMs: 1_000, hsmTuning }));
     }
   }, 120_000);
   afterAll(async () => {
-    await Promise.all(gateways.map((door) => door.stop()));
+    await Promise.all(gateways.map((gateway) => gateway.stop()));
     await replica?.stop();
     await Promise.all([database?.stop(), chain?.stop()]);
     if (twin && existsSync(twin)) await rm(twin, { recursive: true });
@@ -113,23 +113,23 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
     pki?.remove();
   });
 
-  const look = async () => {
+  const observe = async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
-    const ask = async (door: RunningDoor, path: string) =>
-      post(door.ports.ops, pki, undefined, { method: 'GET', path, client });
-    const told = await Promise.all(
-      gateways.map(async (door, at): Promise<DoorSeen> => {
+    const ask = async (gateway: RunningGateway, path: string) =>
+      post(gateway.ports.ops, pki, undefined, { method: 'GET', path, client });
+    const gatewayObservations = await Promise.all(
+      gateways.map(async (gateway, at): Promise<GatewayObservation> => {
         const [status, metrics, evidence] = await Promise.all([
-          ask(door, '/status'),
-          ask(door, '/metrics'),
-          ask(door, '/evidence'),
+          ask(gateway, '/status'),
+          ask(gateway, '/metrics'),
+          ask(gateway, '/evidence'),
         ]);
-        const seen = {
-          status: now(status.body),
-          metrics: now(metricsSeen(metrics.text)),
-          evidence: now(evidence.body),
+        const observed = {
+          status: reading(status.body),
+          metrics: reading(parseMetrics(metrics.text)),
+          evidence: reading(evidence.body),
         };
-        return { name: `door-${at}`, ...seen };
+        return { name: `door-${at}`, ...observed };
       }),
     );
     const declared = {
@@ -137,37 +137,37 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
       spec: { token: { label: TOKEN.label }, database: { postgres: { host: database.config.host } } },
     };
     const signer = { kind: 'HsmSigner', namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' } as const;
-    return seen({
+    return observations({
       nodes: [node()],
       ...redundant(),
-      signers: [{ ...signer, declared: declared as never, gateways: told }],
+      signers: [{ ...signer, declared: declared as never, gateways: gatewayObservations }],
     });
   };
 
   test('hsm.concurrent-account and hsm.redundancy fail while the database is down', async () => {
-    await becomes('hsm.concurrent-account', look, 'Pass');
-    await becomes('hsm.redundancy', look, 'Pass', /redundant/);
+    await waitForVerdict('hsm.concurrent-account', observe, 'Pass');
+    await waitForVerdict('hsm.redundancy', observe, 'Pass', /redundant/);
     await database.kill();
-    await becomes('hsm.concurrent-account', look, 'Fail', /reach.*database/);
-    await becomes('hsm.redundancy', look, 'Fail', /reach.*database/);
+    await waitForVerdict('hsm.concurrent-account', observe, 'Fail', /reach.*database/);
+    await waitForVerdict('hsm.redundancy', observe, 'Fail', /reach.*database/);
     await database.run();
-    await becomes('hsm.redundancy', look, 'Pass', /redundant/);
-    await becomes('hsm.concurrent-account', look, 'Pass');
+    await waitForVerdict('hsm.redundancy', observe, 'Pass', /redundant/);
+    await waitForVerdict('hsm.concurrent-account', observe, 'Pass');
   }, 200_000);
 
   test('hsm.redundancy needs an attestation for the database while no replica is connected', async () => {
     const unattested = async () => {
-      const { consortium, ...rest } = await look();
+      const { consortium, ...rest } = await observe();
       const { metadata, spec } = consortium.declared;
       const declared = { metadata, spec: { ...spec, attestations: [] } } as never;
       return { ...rest, consortium: { ...consortium, declared } };
     };
-    await becomes('hsm.redundancy', look, 'Pass', /redundant/);
-    await becomes('hsm.redundancy', unattested, 'Fail', /attestation(?!.*database).*HSM/);
+    await waitForVerdict('hsm.redundancy', observe, 'Pass', /redundant/);
+    await waitForVerdict('hsm.redundancy', unattested, 'Fail', /attestation(?!.*database).*HSM/);
     await replica.stop();
-    await becomes('hsm.redundancy', unattested, 'Fail', /attestation.*database.*HSM/);
+    await waitForVerdict('hsm.redundancy', unattested, 'Fail', /attestation.*database.*HSM/);
     await replica.start();
-    await becomes('hsm.redundancy', look, 'Pass', /redundant/);
+    await waitForVerdict('hsm.redundancy', observe, 'Pass', /redundant/);
   }, 200_000);
 
   test('does not count a replica as following if the database user cannot read its progress', async () => {
@@ -177,15 +177,15 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
       store.transaction(async (queries) => {
         await queries.query('CREATE ROLE plain');
         await queries.query('SET LOCAL ROLE plain');
-        const seen = await lookAtReplication(queries);
+        const observed = await observeReplication(queries);
         await queries.query('RESET ROLE');
         await queries.query('DROP ROLE plain');
-        return seen;
+        return observed;
       });
     try {
-      await vi.waitFor(async () => expect(await lookAtReplication(store)).toMatchObject({ following: 1 }), 30_000);
-      const { time: _, ...seen } = await asPlainRole();
-      expect(seen).toEqual({ connected: 1, following: 0 });
+      await vi.waitFor(async () => expect(await observeReplication(store)).toMatchObject({ following: 1 }), 30_000);
+      const { time: _, ...observed } = await asPlainRole();
+      expect(observed).toEqual({ connected: 1, following: 0 });
     } finally {
       await store.close();
     }
@@ -193,11 +193,11 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
 
   test('hsm.any-node fails while one of two gateways has lost its HSM', async () => {
     const removed = (value: number) => writeFile(join(twin, 'control'), `removed ${value}\n`);
-    await becomes('hsm.any-node', look, 'Pass', /\btwo\b/);
+    await waitForVerdict('hsm.any-node', observe, 'Pass', /\btwo\b/);
     await removed(1);
-    await becomes('hsm.any-node', look, 'Fail', /fewer/);
+    await waitForVerdict('hsm.any-node', observe, 'Fail', /fewer/);
     await removed(0);
-    await becomes('hsm.any-node', look, 'Pass', /\btwo\b/);
+    await waitForVerdict('hsm.any-node', observe, 'Pass', /\btwo\b/);
   }, 200_000);
 
   test('hsm.token-lookup fails while no gateway finds the token', async () => {
@@ -205,10 +205,10 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
       device.control({ removed: value });
       await writeFile(join(twin, 'control'), `removed ${value}\n`);
     };
-    await becomes('hsm.token-lookup', look, 'Pass');
+    await waitForVerdict('hsm.token-lookup', observe, 'Pass');
     await removed(1);
-    await becomes('hsm.token-lookup', look, 'Fail', /no gateway.*token/);
+    await waitForVerdict('hsm.token-lookup', observe, 'Fail', /no gateway.*token/);
     await removed(0);
-    await becomes('hsm.token-lookup', look, 'Pass');
+    await waitForVerdict('hsm.token-lookup', observe, 'Pass');
   }, 200_000);
 });

@@ -8,41 +8,41 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { managerBySocket } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
-import { startCompanion } from '@quorum-operator/signer-sidecar/server/companion/server.ts';
+import { tesseraBySocket } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
+import { startTesseraSidecar } from '@quorum-operator/signer-sidecar/server/companion/server.ts';
 import { Tessera } from '@quorum-operator/signer-sidecar/server/companion/tessera.ts';
-import { type DatabaseToTry, tryDatabase } from '@quorum-operator/signer-sidecar/server/evidence/database.ts';
-import { tryListener, tryUnixSocket } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
+import { type DatabaseTarget, probeDatabase } from '@quorum-operator/signer-sidecar/server/evidence/database.ts';
+import { probeListener, probeUnixSocket } from '@quorum-operator/signer-sidecar/server/evidence/handshake.ts';
 import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
 import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidence/sockets.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, test } from 'vitest';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
-import { becomes, now, pod, seen } from './world.ts';
+import { observations, pod, reading, waitForVerdict } from './world.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'truth-tessera-'));
 const file = (name: string) => join(folder, name);
 const read = (name: string) => readFileSync(file(name), 'utf8');
 const today = new Date();
 /** `members` issues the certificates of Tessera and its sidecar. Q2T accepts only certificates from `nodes`. */
-const authorities = {} as { members: Authority; nodes: Authority };
+const cas = {} as { members: Ca; nodes: Ca };
 const ports = {} as { p2p: number; q2t: number; undeclared: number };
 const publicKeys: string[] = [];
 let running: RunningTessera | undefined;
 
 beforeAll(async () => {
   for (const name of ['members', 'nodes'] as const) {
-    authorities[name] = await createAuthority({ commonName: name, now: today, days: 30 });
-    writeFileSync(file(`${name}.crt`), authorities[name].certificatePem);
+    cas[name] = await createCa({ commonName: name, now: today, days: 30 });
+    writeFileSync(file(`${name}.crt`), cas[name].certificatePem);
   }
   const names = { commonName: 'tessera', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] };
   const own = await issueCertificate({
     ...names,
-    authority: authorities.members,
+    ca: cas.members,
     now: today,
     days: 20,
     uris: ['quorum-operator://demo/alpha/tessera/alpha-tessera'],
@@ -133,14 +133,14 @@ async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort 
  * Collects the Tessera sidecar's evidence.
  * @param database Tessera's Postgres server. Defaults to the embedded database.
  */
-async function look(database?: DatabaseToTry) {
+async function observe(database?: DatabaseTarget) {
   const tls = {
     certFile: file('tls.crt'),
     keyFile: file('tls.key'),
     organizationCaFile: file('members.crt'),
     operatorCaFile: file('members.crt'),
   };
-  const config = companionConfigSchema.parse({
+  const config = tesseraSidecarConfigSchema.parse({
     node: { name: 'alpha-tessera', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
     listen: { ops: { host: '127.0.0.1', port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
     tls,
@@ -150,25 +150,25 @@ async function look(database?: DatabaseToTry) {
       publicKeys,
     },
   });
-  const companion = await startCompanion(config, pino({ level: 'silent' }));
+  const tesseraSidecar = await startTesseraSidecar(config, pino({ level: 'silent' }));
   try {
-    const { certificatePem: organizationCa } = authorities.members;
+    const { certificatePem: organizationCa } = cas.members;
     const own = { organizationCa, cert: read('tls.crt'), key: read('tls.key') };
     const listeners = await Promise.all([
-      tryListener({ name: 'P2P', port: ports.p2p, mutual: true }, own),
-      tryListener({ name: 'Q2T', port: ports.q2t, mutual: true, foreign: true }, own),
-      tryListener({ name: 'ops', port: companion.opsPort, mutual: true }, own),
+      probeListener({ name: 'P2P', port: ports.p2p, mutual: true }, own),
+      probeListener({ name: 'Q2T', port: ports.q2t, mutual: true, foreign: true }, own),
+      probeListener({ name: 'ops', port: tesseraSidecar.opsPort, mutual: true }, own),
     ]);
     // Ignore the ports of other programs on this host.
     const listening = listeningSockets()?.filter(({ port }) => port === ports.undeclared);
-    const unixSockets = [await tryUnixSocket({ name: 'ThirdParty', path: config.tessera.thirdParty })];
-    const { publicKeys: served } = await new Tessera(managerBySocket(config.tessera.thirdParty)).facts();
+    const unixSockets = [await probeUnixSocket({ name: 'ThirdParty', path: config.tessera.thirdParty })];
+    const { publicKeys: served } = await new Tessera(tesseraBySocket(config.tessera.thirdParty)).facts();
     const keys = publicKeys.map((publicKey, at) => ({
       name: ['old', 'new'][at]!,
       publicKey,
       createdAt: today.toISOString(),
     }));
-    return seen({
+    return observations({
       tesseras: [
         {
           kind: 'TesseraNode',
@@ -179,52 +179,52 @@ async function look(database?: DatabaseToTry) {
             metadata: { name: 'alpha-tessera' },
             spec: { keys: [], database: database ? { postgres: database } : { embedded: {} } },
           } as never,
-          keys: now(keys),
+          keys: reading(keys),
           pods: [
             {
               name: 'alpha-tessera-0',
-              pod: now(pod()),
-              evidence: now({
+              pod: reading(pod()),
+              evidence: reading({
                 ...readEvidence([{ container: 'tessera', uid: process.getuid!(), command: folder }]),
-                ...(database && { database: await tryDatabase(database) }),
+                ...(database && { database: await probeDatabase(database) }),
                 listeners,
                 unixSockets,
                 listening,
               }) as never,
-              status: now({ publicKeys: served }) as never,
+              status: reading({ publicKeys: served }) as never,
             },
           ],
         },
       ],
     });
   } finally {
-    await companion.stop();
+    await tesseraSidecar.stop();
   }
 }
 
 test('tessera.mtls (stand-in) fails while Q2T trusts another CA or ThirdParty has a TCP port', async () => {
   await restart();
-  await becomes('tessera.mtls', look, 'Pass', /certificate/);
+  await waitForVerdict('tessera.mtls', observe, 'Pass', /certificate/);
   await restart({ q2t: ['nodes', 'members'] });
-  await becomes('tessera.mtls', look, 'Fail', /Q2T .*another CA/);
+  await waitForVerdict('tessera.mtls', observe, 'Fail', /Q2T .*another CA/);
   await restart();
-  await becomes('tessera.mtls', look, 'Pass', /certificate/);
+  await waitForVerdict('tessera.mtls', observe, 'Pass', /certificate/);
   await restart({ thirdPartyPort: true });
-  await becomes('tessera.mtls', look, 'Fail', /undeclared/);
+  await waitForVerdict('tessera.mtls', observe, 'Fail', /undeclared/);
 }, 200_000);
 
 test('tessera.key-rotation (stand-in) fails while an old key is not served', async () => {
   await restart();
-  await becomes('tessera.key-rotation', look, 'Pass', /served/);
+  await waitForVerdict('tessera.key-rotation', observe, 'Pass', /served/);
   await restart({ keys: ['new'] });
-  await becomes('tessera.key-rotation', look, 'Fail', /serve.* old\b/);
+  await waitForVerdict('tessera.key-rotation', observe, 'Fail', /serve.* old\b/);
   await restart();
-  await becomes('tessera.key-rotation', look, 'Pass', /served/);
+  await waitForVerdict('tessera.key-rotation', observe, 'Pass', /served/);
 }, 200_000);
 
 test('tessera.no-plaintext-connection fails while a password is in the process arguments', async () => {
   await restart();
-  await becomes('tessera.no-plaintext-connection', look, 'Pass', /credential/);
+  await waitForVerdict('tessera.no-plaintext-connection', observe, 'Pass', /credential/);
   const child = spawn(process.execPath, [
     '-e',
     'setInterval(() => undefined, 1_000)',
@@ -232,11 +232,11 @@ test('tessera.no-plaintext-connection fails while a password is in the process a
     '--jdbc.password=secret',
   ]);
   try {
-    await becomes('tessera.no-plaintext-connection', look, 'Fail', /credential/);
+    await waitForVerdict('tessera.no-plaintext-connection', observe, 'Fail', /credential/);
   } finally {
     child.kill('SIGKILL');
   }
-  await becomes('tessera.no-plaintext-connection', look, 'Pass', /credential/);
+  await waitForVerdict('tessera.no-plaintext-connection', observe, 'Pass', /credential/);
 }, 200_000);
 
 test.skipIf(postgresBinaries() === undefined)(
@@ -246,23 +246,23 @@ test.skipIf(postgresBinaries() === undefined)(
     const { host, port, database: name, user, directory } = { ...postgres.config, directory: postgres.directory };
     const rules = join(directory, 'hba.conf');
     const byCertificate = readFileSync(rules, 'utf8');
-    const takes = async (rule: string) => {
+    const setHbaRule = async (rule: string) => {
       writeFileSync(rules, rule);
       await postgres.kill();
       await postgres.run();
     };
-    const lookAtBoth = async () => look({ host, port, name, user });
+    const observeWithDatabase = async () => observe({ host, port, name, user });
     try {
       await restart();
-      await becomes('tessera.mtls', lookAtBoth, 'Pass', /certificate/);
-      await takes('hostssl all all 127.0.0.1/32 scram-sha-256\n');
-      await becomes('tessera.mtls', lookAtBoth, 'Fail', /database .*certificate/);
-      await becomes('tessera.no-plaintext-connection', lookAtBoth, 'Pass', /unencrypted/);
-      await takes('host all all 127.0.0.1/32 scram-sha-256\n');
-      await becomes('tessera.no-plaintext-connection', lookAtBoth, 'Fail', /database .*without TLS/);
-      await takes(byCertificate);
-      await becomes('tessera.mtls', lookAtBoth, 'Pass', /certificate/);
-      await becomes('tessera.no-plaintext-connection', lookAtBoth, 'Pass', /unencrypted/);
+      await waitForVerdict('tessera.mtls', observeWithDatabase, 'Pass', /certificate/);
+      await setHbaRule('hostssl all all 127.0.0.1/32 scram-sha-256\n');
+      await waitForVerdict('tessera.mtls', observeWithDatabase, 'Fail', /database .*certificate/);
+      await waitForVerdict('tessera.no-plaintext-connection', observeWithDatabase, 'Pass', /unencrypted/);
+      await setHbaRule('host all all 127.0.0.1/32 scram-sha-256\n');
+      await waitForVerdict('tessera.no-plaintext-connection', observeWithDatabase, 'Fail', /database .*without TLS/);
+      await setHbaRule(byCertificate);
+      await waitForVerdict('tessera.mtls', observeWithDatabase, 'Pass', /certificate/);
+      await waitForVerdict('tessera.no-plaintext-connection', observeWithDatabase, 'Pass', /unencrypted/);
     } finally {
       await postgres.stop();
     }

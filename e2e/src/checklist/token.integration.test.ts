@@ -14,7 +14,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { becomes, node, now, seen } from './world.ts';
+import { node, observations, reading, waitForVerdict } from './world.ts';
 
 describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
   let token: TestToken;
@@ -41,27 +41,27 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
 
   test('hsm.keys-in-hsm fails when another program replaces a key with an extractable one while a gateway is logged in', async () => {
     let made = token.record.keys;
-    const look = () => {
+    const observe = () => {
       const accounts = made.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
       const status = { ready: true, hsmReady: true, databaseReady: true, loggedIn: true, accounts };
-      const told = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
+      const signerStatus = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
       const declared = { metadata: { name: 'alpha-signer' }, spec: {} } as never;
-      const gateways = [{ name: 'alpha-member', status: now({ reachable: true, signer: told }) as never }];
+      const gateways = [{ name: 'alpha-member', status: reading({ reachable: true, signer: signerStatus }) as never }];
       const named = { namespace: 'demo-alpha', name: 'alpha-signer', organization: 'alpha' };
-      return seen({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, gateways }] });
+      return observations({ nodes: [node()], signers: [{ kind: 'HsmSigner', ...named, declared, gateways }] });
     };
     // Run the gateway's HSM process on the token itself instead of on an unpacked copy.
     const { softhsm: _, ...options } = token.options;
     const environment = { SOFTHSM2_CONF: process.env.SOFTHSM2_CONF! };
     hsm = await startHsm({ ...options, environment }, pino({ level: 'silent' }), { healthIntervalMs: 1_000 });
     await vi.waitFor(() => expect(hsm?.ready()).toBe(true), 30_000);
-    await becomes('hsm.keys-in-hsm', look, 'Pass', /generated/);
+    await waitForVerdict('hsm.keys-in-hsm', observe, 'Pass', /generated/);
     removeKeys(session);
     makeLooseKey(session, 'default', Buffer.from(made[0]!.id, 'hex'));
-    await becomes('hsm.keys-in-hsm', look, 'Fail', /default .*exported/);
+    await waitForVerdict('hsm.keys-in-hsm', observe, 'Fail', /default .*exported/);
     removeKeys(session);
     made = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
-    await becomes('hsm.keys-in-hsm', look, 'Pass', /generated/);
+    await waitForVerdict('hsm.keys-in-hsm', observe, 'Pass', /generated/);
   }, 200_000);
 
   test('tessera.single-tenancy fails while two organizations share a token', async () => {
@@ -73,15 +73,15 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
       declared: { spec: {} } as never,
       // Evidence of a gateway that uses the token.
       gateways: [
-        { name: organization, evidence: now({ door: { token: record, serviceToken: record.service } }) as never },
+        { name: organization, evidence: reading({ door: { token: record, serviceToken: record.service } }) as never },
       ],
     });
     let bravo = other;
-    const look = () => seen({ nodes: [node()], signers: [signer('alpha', token), signer('bravo', bravo)] });
-    await becomes('tessera.single-tenancy', look, 'Pass');
+    const observe = () => observations({ nodes: [node()], signers: [signer('alpha', token), signer('bravo', bravo)] });
+    await waitForVerdict('tessera.single-tenancy', observe, 'Pass');
     bravo = token;
-    await becomes('tessera.single-tenancy', look, 'Fail', /token/);
+    await waitForVerdict('tessera.single-tenancy', observe, 'Fail', /token/);
     bravo = other;
-    await becomes('tessera.single-tenancy', look, 'Pass');
+    await waitForVerdict('tessera.single-tenancy', observe, 'Pass');
   }, 120_000);
 });

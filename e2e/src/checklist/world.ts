@@ -4,24 +4,24 @@ import type { Verdict } from '@quorum-operator/operator/controllers/checklist/co
 import { CONTROLS } from '@quorum-operator/operator/controllers/checklist/controls/index.ts';
 import { evaluate } from '@quorum-operator/operator/controllers/checklist/evaluate.ts';
 import type {
-  ClusterSeen,
-  NodeSeen,
-  OrganizationSeen,
-  PodSeen,
-  Seen,
-  SignerSeen,
-  TesseraSeen,
+  ClusterObservation,
+  NodeObservation,
+  Observations,
+  OrganizationObservation,
+  PodObservation,
+  SignerObservation,
+  TesseraObservation,
 } from '@quorum-operator/operator/controllers/checklist/observations.ts';
 import type { Reading } from '@quorum-operator/operator/domain/backup/looks.ts';
 import { expect } from 'vitest';
 
 /** Wraps a value as a reading taken now. */
-export function now<T>(value: T): Reading<T> {
+export function reading<T>(value: T): Reading<T> {
   return { at: new Date(), value };
 }
 
 /** Observation of a healthy pod, with overrides. */
-export function pod(change: Partial<PodSeen> = {}): PodSeen {
+export function pod(change: Partial<PodObservation> = {}): PodObservation {
   return {
     name: 'alpha-member-0',
     uid: 'uid',
@@ -40,7 +40,7 @@ export function pod(change: Partial<PodSeen> = {}): PodSeen {
 }
 
 /** Observation of a member node of organization alpha, with overrides. */
-export function node(change: Partial<NodeSeen> & { spec?: object } = {}): NodeSeen {
+export function node(change: Partial<NodeObservation> & { spec?: object } = {}): NodeObservation {
   const { spec, ...rest } = change;
   const declared = {
     metadata: { name: 'alpha-member', namespace: 'demo-alpha' },
@@ -52,20 +52,20 @@ export function node(change: Partial<NodeSeen> & { spec?: object } = {}): NodeSe
     name: 'alpha-member',
     organization: 'alpha',
     declared: declared as never,
-    pod: now(pod()),
+    pod: reading(pod()),
     ...rest,
   };
 }
 
 /** Observations of a Production consortium with one organization. */
-export function seen(change: {
-  nodes?: readonly NodeSeen[];
-  tesseras?: readonly TesseraSeen[];
-  signers?: readonly SignerSeen[];
-  organization?: Partial<OrganizationSeen>;
-  cluster?: ClusterSeen;
+export function observations(change: {
+  nodes?: readonly NodeObservation[];
+  tesseras?: readonly TesseraObservation[];
+  signers?: readonly SignerObservation[];
+  organization?: Partial<OrganizationObservation>;
+  cluster?: ClusterObservation;
   spec?: object;
-}): Seen {
+}): Observations {
   const organization = { name: 'alpha', hosted: true };
   const spec = {
     environment: 'Production',
@@ -102,10 +102,10 @@ export function seen(change: {
 }
 
 /** Evaluates one control with the operator's code. */
-export function verdictOf(id: string, of: Seen, kind?: ScopeKind): Verdict {
+export function verdictOf(id: string, observed: Observations, kind?: ScopeKind): Verdict {
   const control = CONTROLS.find((one) => one.id === id);
   if (control === undefined) throw new Error(`there is no control ${id}`);
-  const row = evaluate(of, [control]).find((one) => kind === undefined || one.kind === kind);
+  const row = evaluate(observed, [control]).find((one) => kind === undefined || one.kind === kind);
   return row!.verdict;
 }
 
@@ -113,15 +113,15 @@ export function verdictOf(id: string, of: Seen, kind?: ScopeKind): Verdict {
  * Polls until a control has this verdict, for at most the one minute that the product promises.
  * @param reason selects among several reasons for the same verdict
  */
-export async function becomes(
+export async function waitForVerdict(
   id: string,
-  look: () => Seen | Promise<Seen>,
+  observe: () => Observations | Promise<Observations>,
   verdict: 'Pass' | 'Attested' | 'Fail',
   reason = /(?:)/,
 ): Promise<void> {
   const until = performance.now() + 60_000;
   for (;;) {
-    const at = await Promise.resolve(look()).catch((error: unknown) => error as Error);
+    const at = await Promise.resolve(observe()).catch((error: unknown) => error as Error);
     if (at instanceof Error) {
       // A component that is still starting does not respond yet.
       if (performance.now() > until) throw at;

@@ -8,9 +8,9 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   TestPki,
   testConfig,
@@ -24,7 +24,7 @@ import { TestNetwork } from '../../fixtures/quorum/test-network.ts';
 import type { LocalTessera } from '../goquorum/local-tessera.ts';
 
 const PLUGIN = join(import.meta.dirname, '../../../cli/bin/kubectl-quorum.mjs');
-/** The password that `beginAndOpen` sets. */
+/** The password that `bootstrapAndOpenSession` sets. */
 const PASSWORD = 'correct horse battery staple';
 
 export interface NodeUrls {
@@ -74,7 +74,11 @@ export async function startStandIn({ url, tls }: LocalTessera, cleanups: Cleanup
 }
 
 /** A gateway whose account is in SoftHSM, with one enrolled user. */
-export async function startGateway(upstream: NodeUrls, tessera: LocalTessera, cleanups: Cleanups): Promise<Gateway> {
+export async function startTestGateway(
+  upstream: NodeUrls,
+  tessera: LocalTessera,
+  cleanups: Cleanups,
+): Promise<Gateway> {
   const [pki, issuer, hsm] = await Promise.all([TestPki.create(), makeIssuer(), makeTestToken()]);
   cleanups.push(
     () => pki.remove(),
@@ -86,10 +90,10 @@ export async function startGateway(upstream: NodeUrls, tessera: LocalTessera, cl
     tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls },
     signer: tokenSigner(hsm),
   });
-  const gateway = await startDoor(config, pino({ level: 'silent' }));
+  const gateway = await startGateway(config, pino({ level: 'silent' }));
   cleanups.push(() => gateway.stop());
   const administrator = await issuer.token('alice', 'signer:admin rpc://eth_*');
-  await beginAndOpen(gateway.ports.door, pki, administrator, readFileSync(hsm.pinFile, 'utf8').trim());
+  await bootstrapAndOpenSession(gateway.ports.door, pki, administrator, readFileSync(hsm.pinFile, 'utf8').trim());
   const [tokenFile, passwordFile] = [pki.file('token'), pki.file('password')];
   const scopes = 'rpc://eth_* rpc://net_* rpc://web3_* rpc://rpc_modules';
   writeFileSync(tokenFile, await issuer.token('alice', scopes, { exp: Math.floor(Date.now() / 1000) + 3_600 }));

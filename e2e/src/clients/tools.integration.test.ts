@@ -7,7 +7,14 @@ import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/door-fixt
 import { getAddress, JsonRpcProvider, toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
-import { type Cleanups, type NodeUrls, startGateway, startGoQuorum, startProxy, startStandIn } from './endpoints.ts';
+import {
+  type Cleanups,
+  type NodeUrls,
+  startGoQuorum,
+  startProxy,
+  startStandIn,
+  startTestGateway,
+} from './endpoints.ts';
 import {
   forgeCreateAndCast,
   forgeScript,
@@ -80,7 +87,7 @@ async function expectPrivateCounter(report: Report): Promise<void> {
     }
   }
   const digest = Buffer.from(payloads.get((report.private as Report).address)!.slice(2), 'hex');
-  const { payload } = await recipient.running!.manager.receive(digest.toString('base64'), false);
+  const { payload } = await recipient.running!.payloads.receive(digest.toString('base64'), false);
   expect(Buffer.from(payload, 'base64').toString('hex')).toContain(secret);
 }
 
@@ -97,7 +104,7 @@ for (const proxied of [true, false]) {
     let account: string;
 
     beforeAll(async () => {
-      const gateway = proxied ? await startGateway(urls, tessera, cleanups) : undefined;
+      const gateway = proxied ? await startTestGateway(urls, tessera, cleanups) : undefined;
       const url = gateway ? await startProxy(gateway, cleanups) : urls.http;
       target = { url, privateFor: recipient.publicKey, folder };
       wsUrl = gateway ? url.replace('http', 'ws') : urls.ws;

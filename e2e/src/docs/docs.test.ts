@@ -53,9 +53,9 @@ describe('the security model', () => {
       .map((file) => readFileSync(join(templates, file), 'utf8'))
       .join('---\n');
     const policies = [...text.matchAll(/^kind: ValidatingAdmissionPolicy\nmetadata:\n {2}name: (\S+)$/gm)];
-    const told = [...model.matchAll(/^\| `(quorum-operator-[a-z-]+)` \|/gm)];
+    const documented = [...model.matchAll(/^\| `(quorum-operator-[a-z-]+)` \|/gm)];
     expect(policies).not.toEqual([]);
-    expect(told.map(([, name]) => name).sort()).toEqual(policies.map(([, name]) => name).sort());
+    expect(documented.map(([, name]) => name).sort()).toEqual(policies.map(([, name]) => name).sort());
   });
 });
 

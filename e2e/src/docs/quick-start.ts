@@ -4,7 +4,7 @@ import { delimiter } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { quote, type Workstation } from '@quorum-operator/tools/demo/commands.ts';
-import { receiptOf } from '@quorum-operator/tools/demo/contracts.ts';
+import { waitForReceipt } from '@quorum-operator/tools/demo/contracts.ts';
 import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
 import { expect } from 'vitest';
 import { commandsUnder } from './page.ts';
@@ -54,7 +54,7 @@ export async function withProxy(script: string, use: (url: string) => Promise<vo
 export async function expectMined(curl: string, url: string): Promise<void> {
   const answer = JSON.parse(await shell(`cd /; ${curl}`));
   expect(answer).toEqual({ jsonrpc: '2.0', id: 1, result: expect.stringMatching(/^0x[0-9a-f]{64}$/) });
-  expect(await receiptOf(url, answer.result)).toMatchObject({ status: '0x1' });
+  expect(await waitForReceipt(url, answer.result)).toMatchObject({ status: '0x1' });
 }
 
 /** Runs the page's three examples (curl, ethers and the checked transfer) and expects each to be mined. */
@@ -63,5 +63,5 @@ export async function expectPageSends(url: string, workstation: Workstation): Pr
   const hashes = new Set(printed.match(/0x[0-9a-f]{64}/g));
   expect(hashes.size, printed).toBe(3);
   expect(printed).toContain('"received":"1500000"');
-  for (const hash of hashes) expect(await receiptOf(url, hash)).toMatchObject({ status: '0x1' });
+  for (const hash of hashes) expect(await waitForReceipt(url, hash)).toMatchObject({ status: '0x1' });
 }

@@ -15,7 +15,7 @@ export interface Case {
   readonly kstatus: Kstatus['status'];
   readonly argo: Health['status'];
   /** Expected part of Argo CD's message. */
-  readonly says: string;
+  readonly argoMessage: string;
 }
 
 const now = new Date('2026-03-01T12:00:00Z');
@@ -52,77 +52,77 @@ export const cases: readonly Case[] = [
     object: resource({ status: { observedGeneration: -1 } }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'not seen',
+    argoMessage: 'not seen',
   },
   {
     name: 'starting',
     object: resource({ status: written([2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'PodStarting: Pod alpha-validator-0',
+    argoMessage: 'PodStarting: Pod alpha-validator-0',
   },
   {
     name: 'failing and being retried',
     object: resource({ status: written([2, failing]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'ContainerFailing',
+    argoMessage: 'ContainerFailing',
   },
   {
     name: 'ready',
     object: resource({ status: written([2, starting], [2, ready]) }),
     kstatus: 'Current',
     argo: 'Healthy',
-    says: 'Serving: Validator serves',
+    argoMessage: 'Serving: Validator serves',
   },
   {
     name: 'ready before its spec changed',
     object: resource({ status: written([1, ready]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'Serving',
+    argoMessage: 'Serving',
   },
   {
     name: 'ready, then changed and progressing',
     object: resource({ status: written([1, ready], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'PodStarting',
+    argoMessage: 'PodStarting',
   },
   {
     name: 'no longer ready at the same generation',
     object: resource({ status: written([2, ready], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'PodStarting',
+    argoMessage: 'PodStarting',
   },
   {
     name: 'stalled',
     object: resource({ status: written([2, starting], [2, lost]) }),
     kstatus: 'Failed',
     argo: 'Degraded',
-    says: 'KeyLost: Secret alpha-validator-nodekey is gone.',
+    argoMessage: 'KeyLost: Secret alpha-validator-nodekey is gone.',
   },
   {
     name: 'stalled before its spec changed',
     object: resource({ status: written([1, lost]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'KeyLost',
+    argoMessage: 'KeyLost',
   },
   {
     name: 'progressing after a stall was resolved',
     object: resource({ status: written([2, lost], [2, starting]) }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    says: 'PodStarting',
+    argoMessage: 'PodStarting',
   },
   {
     name: 'suspended',
     object: resource({ spec: { suspend: true }, status: written([1, ready], [2, suspended]) }),
     kstatus: 'InProgress',
     argo: 'Suspended',
-    says: 'spec.suspend',
+    argoMessage: 'spec.suspend',
   },
   {
     name: 'being deleted',
@@ -132,6 +132,6 @@ export const cases: readonly Case[] = [
     }),
     kstatus: 'Terminating',
     argo: 'Progressing',
-    says: 'deleted',
+    argoMessage: 'deleted',
   },
 ];

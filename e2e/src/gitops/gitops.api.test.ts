@@ -69,15 +69,15 @@ const readyReason = (type: ResourceType<Resource>, name: string, reason: string)
   );
 
 /** Health of a live object according to kstatus and Argo CD's script. Omits a tool that is not installed. */
-async function judged(object: KubeObject): Promise<{ kstatus?: Kstatus['status']; argo?: Health['status'] }> {
+async function healthByTool(object: KubeObject): Promise<{ kstatus?: Kstatus['status']; argo?: Health['status'] }> {
   return {
     ...((await kstatusIsAvailable()) ? { kstatus: (await kstatusOf(await ensureKstatus(), [object]))[0]!.status } : {}),
     ...(findLua() ? { argo: (await healthOf(object)).status } : {}),
   };
 }
 
-async function expectJudged(object: KubeObject, kstatus: Kstatus['status'], argo: Health['status']): Promise<void> {
-  const found = await judged(object);
+async function expectHealth(object: KubeObject, kstatus: Kstatus['status'], argo: Health['status']): Promise<void> {
+  const found = await healthByTool(object);
   expect(found, `${object.kind} ${object.metadata.name}`).toEqual({
     ...('kstatus' in found ? { kstatus } : {}),
     ...('argo' in found ? { argo } : {}),
@@ -114,7 +114,7 @@ describe('the example, applied before the operator runs', () => {
     ] as const) {
       const object = await get(type, name);
       expect(object.status).toEqual({ observedGeneration: -1 });
-      await expectJudged(object, 'InProgress', 'Progressing');
+      await expectHealth(object, 'InProgress', 'Progressing');
     }
     expect((await wait('consortium/demo')).code).not.toBe(0);
   }, 300_000);
@@ -141,19 +141,19 @@ describe('the example, with the operator', () => {
   }, 120_000);
 
   test('a waiting resource is in progress', async () => {
-    await expectJudged(await get(CONSORTIUMS, 'demo'), 'InProgress', 'Progressing');
-    await expectJudged(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Progressing');
+    await expectHealth(await get(CONSORTIUMS, 'demo'), 'InProgress', 'Progressing');
+    await expectHealth(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Progressing');
     expect((await wait('quorumnode/alpha-validator')).code).not.toBe(0);
   });
 
   test('a Ready resource is healthy, and kubectl wait returns', async () => {
-    await expectJudged(await get(TESSERANODES, 'alpha-tessera'), 'Current', 'Healthy');
+    await expectHealth(await get(TESSERANODES, 'alpha-tessera'), 'Current', 'Healthy');
     const waited = await wait('tesseranode/alpha-tessera');
     expect(waited.code, waited.stderr).toBe(0);
   });
 
   test('a stalled resource is failed, and kubectl describe shows the cause', async () => {
-    await expectJudged(await get(HSMSIGNERS, 'alpha-signer'), 'Failed', 'Degraded');
+    await expectHealth(await get(HSMSIGNERS, 'alpha-signer'), 'Failed', 'Degraded');
     await operator?.deps.events.flush();
     const { stdout } = await kubectl('describe', '-n', namespace, 'hsmsigner/alpha-signer');
     expect(stdout).toMatch(/Warning\s+ImageMissing\s.*spec\.database\.provision\.image/);
@@ -206,7 +206,7 @@ describe('the example, with the operator', () => {
     const patch = '{"spec":{"suspend":true}}';
     await kubectl('patch', '-n', namespace, 'quorumnode/alpha-validator', '--type=merge', '-p', patch);
     await readyReason(QUORUMNODES, 'alpha-validator', 'Suspended');
-    await expectJudged(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Suspended');
+    await expectHealth(await get(QUORUMNODES, 'alpha-validator'), 'InProgress', 'Suspended');
   });
 
   test('an unobserved spec change is in progress despite the old Ready condition', async () => {
@@ -218,14 +218,14 @@ describe('the example, with the operator', () => {
     const ready = object.status!.conditions!.find(({ type }) => type === 'Ready');
     expect(ready?.status).toBe('True');
     expect((await wait('tesseranode/alpha-tessera')).code).not.toBe(0);
-    await expectJudged(object, 'InProgress', 'Progressing');
+    await expectHealth(object, 'InProgress', 'Progressing');
   });
 
   test('a resource that is being deleted is neither healthy nor failed', async () => {
     const finalizer = '{"metadata":{"finalizers":["example.com/hold"]}}';
     await kubectl('patch', '-n', namespace, 'hsmsigner/alpha-signer', '--type=merge', '-p', finalizer);
     await kubectl('delete', '-n', namespace, 'hsmsigner/alpha-signer', '--wait=false');
-    await expectJudged(await get(HSMSIGNERS, 'alpha-signer'), 'Terminating', 'Progressing');
+    await expectHealth(await get(HSMSIGNERS, 'alpha-signer'), 'Terminating', 'Progressing');
   });
 });
 

@@ -10,10 +10,10 @@ import { cases } from './cases.ts';
 const examples = join(import.meta.dirname, '..', '..', '..', 'examples', 'gitops');
 
 describe.skipIf(findLua() === undefined)('the health script for Argo CD, with Lua 5.1', () => {
-  test.each(cases.map((one) => [one.name, one] as const))('%s', async (_, { object, argo, says }) => {
+  test.each(cases.map((one) => [one.name, one] as const))('%s', async (_, { object, argo, argoMessage }) => {
     const health = await healthOf(object);
     expect(health.status).toBe(argo);
-    expect(health.message).toContain(says);
+    expect(health.message).toContain(argoMessage);
   });
 
   test('treats an object without status or spec as Progressing', async () => {

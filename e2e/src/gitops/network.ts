@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { EXAMPLE } from '@quorum-operator/tools/demo/install.ts';
-import { CLIENT_NAMESPACE, CONSORTIUM, ORGANIZATIONS, usersOf } from '@quorum-operator/tools/demo/network.ts';
-import { createLoginKey, issuerOf } from '@quorum-operator/tools/demo/users.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, jwksConfigMap, ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
+import { createIssuer, createLoginKey } from '@quorum-operator/tools/demo/users.ts';
 import { lighter } from '../scenario/light-example.ts';
 
 /**
@@ -11,10 +11,10 @@ import { lighter } from '../scenario/light-example.ts';
  */
 export async function networkManifests(): Promise<Manifest[]> {
   const key = await createLoginKey();
-  const issuers = await Promise.all(ORGANIZATIONS.map((organization) => issuerOf(CONSORTIUM, organization, key)));
+  const issuers = await Promise.all(ORGANIZATIONS.map((organization) => createIssuer(CONSORTIUM, organization, key)));
   const manifests = (lighter(await readFile(EXAMPLE, 'utf8')) as Manifest[]).filter(
     ({ metadata }) => !['alpha-member', CLIENT_NAMESPACE].includes(metadata.name),
   );
   delete manifests.find(({ metadata }) => metadata.name === 'demo-charlie')!.metadata.annotations;
-  return [...manifests, ...(issuers.map(usersOf) as Manifest[])];
+  return [...manifests, ...(issuers.map(jwksConfigMap) as Manifest[])];
 }

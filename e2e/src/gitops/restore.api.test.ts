@@ -46,7 +46,7 @@ const reasonIs = (type: ResourceType<Resource>, name: string, wanted: RegExp) =>
   );
 
 /** Removes the metadata that the runbook says to remove from a backed-up manifest. */
-function withoutTraces(backup: string): string {
+function withoutServerMetadata(backup: string): string {
   const object = JSON.parse(backup);
   for (const field of ['uid', 'resourceVersion', 'creationTimestamp', 'ownerReferences', 'managedFields'])
     delete object.metadata[field];
@@ -90,7 +90,7 @@ test('restores a Tessera key from a backed-up manifest', async () => {
   const backup = await kubectl(['get', 'secret', 'box-key', '-n', namespace, '-o', 'json']);
   await kubectl(['delete', 'secret', 'box-key', '-n', namespace]);
   await reasonIs(TESSERANODES, 'box', /^KeyLost$/);
-  await kubectl(['create', '-f', '-'], withoutTraces(backup));
+  await kubectl(['create', '-f', '-'], withoutServerMetadata(backup));
   await reasonIs(TESSERANODES, 'box', /^PodStarting$/);
   expect((await client.get(SECRETS, { namespace, name: 'box-key' }))?.data).toEqual(JSON.parse(backup).data);
 }, 180_000);

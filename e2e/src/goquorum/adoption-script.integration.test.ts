@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { PRIVACY_ENHANCEMENTS } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
-import { judge } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
+import { evaluateAdoption } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { VALIDATOR_KEY } from './generated-genesis.ts';
 import { PlainNode } from './plain-node.ts';
@@ -38,7 +38,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): the adoptio
 
   async function prove(declared: string, name = 'declared.json', content: string | Buffer = declared) {
     writeFileSync(join(node.folder, name), content);
-    return judge(await node.inspect(join(node.folder, name)), declared);
+    return evaluateAdoption(await node.inspect(join(node.folder, name)), declared);
   }
 
   async function sealUpTo(block: number): Promise<void> {

@@ -42,7 +42,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): replay of p
   const folder = mkdtempSync(join(tmpdir(), 'goquorum-export-private-'));
   const out = join(folder, 'out');
   const wallet = new Wallet(`0x${'5e'.repeat(32)}`);
-  const stranger = Wallet.createRandom();
+  const otherParty = Wallet.createRandom();
   const datadir = join(folder, 'fresh');
   let tessera: LocalTessera;
   let network: LocalNetwork;
@@ -77,10 +77,10 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): replay of p
   }
 
   /** Sends a private transaction as a non-party sees it: a digest without a payload. */
-  async function sendOfOthers(): Promise<void> {
-    const nonce = Number(await network.call<string>(node, 'eth_getTransactionCount', [stranger.address, 'latest']));
+  async function sendAsOtherParty(): Promise<void> {
+    const nonce = Number(await network.call<string>(node, 'eth_getTransactionCount', [otherParty.address, 'latest']));
     const fields = [nonce === 0 ? '0x' : toBeHex(nonce), '0x', '0x0f4240', parent, '0x', `0x${'0e'.repeat(64)}`];
-    const { r, s, yParity } = stranger.signingKey.sign(keccak256(encodeRlp(fields)));
+    const { r, s, yParity } = otherParty.signingKey.sign(keccak256(encodeRlp(fields)));
     const raw = encodeRlp([...fields, toBeHex(37 + yParity), ...[r, s].map((half) => stripZerosLeft(half))]);
     const hash = await network.call<string>(node, 'eth_sendRawTransaction', [raw]);
     await mined(hash);
@@ -103,7 +103,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): replay of p
     node = network.nodes[0]!;
     await network.until('block 1', 60, async () => (await network.blockNumber(node)) >= 1);
     parent = (await send({ data: PARENT })).contractAddress;
-    await sendOfOthers();
+    await sendAsOtherParty();
   }, 180_000);
   afterAll(async () => {
     await network?.remove();

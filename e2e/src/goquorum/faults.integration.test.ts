@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { PeerReminder } from '@quorum-operator/operator/controllers/quorum-node/peer-reminder.ts';
+import { PeerConnector } from '@quorum-operator/operator/controllers/quorum-node/peer-reminder.ts';
 import { readSeals, silentValidators } from '@quorum-operator/operator/domain/rollout/seals.ts';
 import { Load } from '@quorum-operator/tools/goquorum/load.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { oneAway } from '@quorum-operator/tools/goquorum/one-away.ts';
+import { measureOutage } from '@quorum-operator/tools/goquorum/one-away.ts';
 import { longestGap } from '@quorum-operator/tools/goquorum/roll-out.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -27,7 +27,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     (await network.call<{ enode: string }[]>(node, 'admin_peers')).map(
       ({ enode }) => /^enode:\/\/([0-9a-f]{128})/.exec(enode)![1]!,
     );
-  const goesOn = async (blocks: number, node = validators[0]!) => {
+  const waitForBlocks = async (blocks: number, node = validators[0]!) => {
     const before = await network.blockNumber(node);
     await network.until(`${blocks} blocks`, 120, async () => (await network.blockNumber(node)) >= before + blocks);
   };
@@ -36,13 +36,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
    * Runs a fault under one transaction per second, prints its impact and expects no lost transaction.
    * @param fault returns the seconds that the node needed to recover after the fault
    */
-  const costs = async (id: string, happening: () => Promise<number>) => {
+  const measureFault = async (id: string, fault: () => Promise<number>) => {
     const [witness] = validators;
     const load = new Load(network, 1);
     const from = await network.blockNumber(witness!);
     load.start();
     try {
-      const recovery = await happening();
+      const recovery = await fault();
       await load.stop();
       const lost = (await load.lost()).length;
       const gap = await longestGap(network, witness!, from, await network.blockNumber(witness!));
@@ -56,7 +56,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
    * Starts a node and waits until `serves` holds.
    * @returns the elapsed seconds
    */
-  const returns = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
+  const restartAndTime = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
     const started = performance.now();
     await network.run(node);
     await network.until(what, 120, serves);
@@ -65,11 +65,11 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
 
   /** Validators that proposed none of the last blocks. */
   const silent = async () => {
-    const doors = {
+    const gateways = {
       consensus: (_: unknown, method: string, params: readonly unknown[] = []) =>
         network.call<unknown>(validators[0]!, method, params),
     };
-    return silentValidators(await readSeals(doors as never, {} as never));
+    return silentValidators(await readSeals(gateways as never, {} as never));
   };
 
   beforeAll(async () => {
@@ -108,19 +108,19 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     const moved: LocalNode = { ...member, peerPort: await freePort() };
     const enode = `enode://${key.publicKey}@127.0.0.1:${moved.peerPort}?discport=0`;
     const entry = { name: 'member', role: 'Member', publicKey: key.publicKey, address: key.address, enode };
-    const doors = {
+    const gateways = {
       consensus: (_: unknown, method: string, params: readonly unknown[] = []) =>
         network.call<unknown>(asked, method, params),
     };
-    const reminder = new PeerReminder(doors, () => new Date());
+    const reminder = new PeerConnector(gateways, () => new Date());
     try {
       await network.run(moved);
       await network.until('it answers', 60, async () => (await peers(moved)).length === 0);
       await network.until('the moved peer to connect', 60, async () => {
         const peerIds = await peers(asked);
         const directory = { organizations: [{ nodes: [entry] }] };
-        const observation = { door: { status: { reachable: true, peerIds } }, directory };
-        await reminder.remind('asked', observation as never, {} as never, pino({ level: 'silent' }));
+        const observation = { gateway: { status: { reachable: true, peerIds } }, directory };
+        await reminder.connectMissing('asked', observation as never, {} as never, pino({ level: 'silent' }));
         return peerIds.includes(key.publicKey);
       });
     } finally {
@@ -131,8 +131,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
   }, 240_000);
 
   test('the chain continues under load while a validator is down for a minute', async () => {
-    const options = { network: { validators: 4 }, perSecond: 1, awaySeconds: 60, patienceSeconds: 120 };
-    const { blocks, gap, seconds, sent, lost } = await oneAway(binary as string, options);
+    const options = { network: { validators: 4 }, perSecond: 1, awaySeconds: 60, timeoutSeconds: 120 };
+    const { blocks, gap, seconds, sent, lost } = await measureOutage(binary as string, options);
     console.log(faultLine({ id: 'validator-dead', gap, lost, recovery: seconds ?? Number.POSITIVE_INFINITY }));
     // With geth's default --miner.recommit, each transaction resets the round timeout, and the chain halts after one or
     // two blocks.
@@ -143,14 +143,14 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
 
   test('detects a validator that seals no blocks, and the chain continues', async () => {
     const lazy = validators[3]!;
-    await costs('validator-silent', async () => {
+    await measureFault('validator-silent', async () => {
       await network.stop(lazy, 'SIGTERM');
       await network.run(lazy, ['--mine']);
       await network.until('it follows', 90, async () => (await network.blockNumber(lazy)) > 0);
-      await goesOn(8);
+      await waitForBlocks(8);
       expect(await silent()).toEqual([lazy.key.address.toLowerCase()]);
       await network.stop(lazy, 'SIGTERM');
-      return returns(lazy, 'nobody is silent', async () => (await silent()).length === 0);
+      return restartAndTime(lazy, 'nobody is silent', async () => (await silent()).length === 0);
     });
   }, 300_000);
 
@@ -161,12 +161,12 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     "the chain continues while a validator's clock is ten seconds off: %s",
     async (id, seconds) => {
       const node = validators[1]!;
-      await costs(id, async () => {
+      await measureFault(id, async () => {
         moveClock(node.process!.pid!, seconds);
-        await goesOn(12);
+        await waitForBlocks(12);
         expect(await silent()).toEqual([node.key.address.toLowerCase()]);
         await network.stop(node, 'SIGTERM');
-        return returns(node, 'nobody is silent', async () => (await silent()).length === 0);
+        return restartAndTime(node, 'nobody is silent', async () => (await silent()).length === 0);
       });
     },
     400_000,
@@ -188,14 +188,14 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
         cpSync(kept, data, { recursive: true });
         await network.run(node);
         await network.until('it follows', 90, async () => (await network.blockNumber(node)) > 0);
-        await costs('disk-full', async () => {
+        await measureFault('disk-full', async () => {
           writeFileSync(join(data, 'filler'), Buffer.alloc(60 * 1024 * 1024));
           await network.until('geth to exit', 120, async () => node.process?.exitCode !== null);
           expect(node.process?.exitCode).toBe(0);
           const head = await network.blockNumber(validators[0]!);
-          await goesOn(3);
+          await waitForBlocks(3);
           rmSync(join(data, 'filler'));
-          return returns(node, 'it has caught up', async () => (await network.blockNumber(node)) >= head + 3);
+          return restartAndTime(node, 'it has caught up', async () => (await network.blockNumber(node)) >= head + 3);
         });
         expect(await network.stop(node, 'SIGTERM')).toBe(0);
         rmSync(kept, { recursive: true });

@@ -24,7 +24,7 @@ async function blocksFinal(nodes: readonly LocalNode[]): Promise<(string | undef
  */
 async function afterKill(
   gcMode: 'Archive' | 'Full',
-  look: (network: LocalNetwork, blocks: { readonly before: number; readonly after: number }) => Promise<void>,
+  check: (network: LocalNetwork, blocks: { readonly before: number; readonly after: number }) => Promise<void>,
 ): Promise<void> {
   const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
   const load = new Load(network, 2);
@@ -45,7 +45,7 @@ async function afterKill(
     const after = Math.min(...(await heads()));
     await network.until('another block', 120, async () => Math.min(...(await heads())) > after);
     await network.run(away);
-    await look(network, { before: BLOCKS, after });
+    await check(network, { before: BLOCKS, after });
   } finally {
     await load.stop();
     await network.remove();
@@ -56,8 +56,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a quorum of
   test('in full mode, final blocks are replaced and a node reports ChainReorganized', async () => {
     await afterKill('Full', async (network, { before, after }) => {
       expect(after).toBeLessThan(before);
-      const told = async () => (await blocksFinal(network.nodes)).includes('ChainReorganized');
-      await network.until('a node to report replaced blocks', 120, told);
+      const isReported = async () => (await blocksFinal(network.nodes)).includes('ChainReorganized');
+      await network.until('a node to report replaced blocks', 120, isReported);
     });
   }, 400_000);
 

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
-import { Stage } from '@quorum-operator/tools/bench/gateway/stage.ts';
+import { TestBed } from '@quorum-operator/tools/bench/gateway/stage.ts';
 import { type Gateway, startGateway } from '@quorum-operator/tools/bench/gateway-process.ts';
 import { canLimitMemory, MemoryCgroup } from '@quorum-operator/tools/bench/memory-cgroup.ts';
 import { CHAIN_ID, LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
@@ -54,10 +54,10 @@ type Load = (token: string) => Promise<string[]>;
  */
 class Replay {
   enabled = true;
-  readonly #answers = new Map<string, Promise<Buffer>>();
+  readonly #responses = new Map<string, Promise<Buffer>>();
 
   /** Starts the proxy in front of GoQuorum's `port`, and returns its URL. */
-  async listen(stage: Stage, port: number): Promise<string> {
+  async listen(stage: TestBed, port: number): Promise<string> {
     const server = createServer(async (incoming, response) => {
       const body = await text(incoming).catch(() => '');
       const ask = () =>
@@ -65,8 +65,8 @@ class Replay {
           .then((answer) => answer.arrayBuffer())
           .then((bytes) => Buffer.from(bytes));
       const isReplayed = this.enabled && /eth_getLogs|debug_|"id":"€"/.test(body);
-      if (isReplayed && !this.#answers.has(body)) this.#answers.set(body, ask());
-      response.end(await (isReplayed ? this.#answers.get(body)! : ask()).catch(() => ''));
+      if (isReplayed && !this.#responses.has(body)) this.#responses.set(body, ask());
+      response.end(await (isReplayed ? this.#responses.get(body)! : ask()).catch(() => ''));
     });
     server.keepAliveTimeout = 0;
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -79,7 +79,7 @@ describe.skipIf(!isPossible)(
   'a gateway in a memory cgroup (QUORUM_NIGHTLY, GOQUORUM_BIN)',
   { timeout: 300_000 },
   () => {
-    const stage = new Stage();
+    const stage = new TestBed();
     const wallet = new Wallet(`0x${'52'.repeat(32)}`);
     const emitter = getCreateAddress({ from: wallet.address, nonce: 0 });
     const replay = new Replay();
@@ -239,29 +239,33 @@ describe.skipIf(!isPossible)(
     async function payments(done: AbortSignal): Promise<string[]> {
       const send = rpc('eth_sendTransaction', [{ from: gateway.address, to: RECEIVER, data: '0xa9059cbb' }]);
       const options = { token: gateway.bearer, headers: { 'quorum-session': gateway.session } };
-      const seen: string[] = [];
+      const results: string[] = [];
       for (; !done.aborted; await sleep(100)) {
-        seen.push(...outcomes((await post(gateway.port, gateway.pki, [rpc('eth_blockNumber'), send], options)).body));
+        results.push(
+          ...outcomes((await post(gateway.port, gateway.pki, [rpc('eth_blockNumber'), send], options)).body),
+        );
       }
-      return seen;
+      return results;
     }
 
     async function endure(name: string, load: Load): Promise<void> {
       const done = new AbortController();
       const twice = async (token: string) => [...(await load(token)), ...(await load(token))];
-      const [seen, paid] = await Promise.all([
+      const [results, paid] = await Promise.all([
         Promise.all(tokens.map(twice)).finally(() => done.abort()),
         payments(done.signal),
       ]).finally(() => {
         for (const close of stalled.splice(0)) close();
       });
-      const counts = Object.entries(Object.groupBy(seen.flat(), String)).map(([kind, all]) => `${all!.length} ${kind}`);
+      const counts = Object.entries(Object.groupBy(results.flat(), String)).map(
+        ([kind, all]) => `${all!.length} ${kind}`,
+      );
       console.log(
         `${name}: ${counts.join(', ')}; ${paid.length / 2} payments; peak so far ${cgroup.peakMib()} MiB, GoQuorum ${nodeCgroup.peakMib()} MiB`,
       );
       expect([cgroup.oomKills(), nodeCgroup.oomKills()]).toEqual([0, 0]);
       expect([...new Set(paid)]).toEqual(['ok']);
-      expect([...new Set(seen.flat())].filter((outcome) => !REFUSALS.includes(outcome))).toEqual(['ok']);
+      expect([...new Set(results.flat())].filter((outcome) => !REFUSALS.includes(outcome))).toEqual(['ok']);
     }
 
     test.each(Object.entries(loads))('payments continue while 50 users request %s', endure);

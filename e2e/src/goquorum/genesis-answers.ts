@@ -31,13 +31,13 @@ export interface Sealing {
   readonly initializesAgain: boolean;
 }
 
-export type GenesisAnswer = Failure | Sealing;
+export type GenesisOutcome = Failure | Sealing;
 
 /** Errors after which a node keeps running but does not seal. A call to a validator contract before RPC is up is retried. */
 const STUCK = /(BFT: invalid|Failed to prepare header|Block sealing failed)(?!.*eth_call does not exist).*\n/;
 
 /** Initializes a node with the file, runs it as the only validator, and inspects its data. */
-export async function askGoQuorum(binary: string, genesis: string): Promise<GenesisAnswer> {
+export async function runGenesis(binary: string, genesis: string): Promise<GenesisOutcome> {
   const node = await PlainNode.create(binary, VALIDATOR_KEY);
   try {
     if (!(await node.init(genesis))) return { outcome: 'init-fails' };

@@ -11,10 +11,10 @@ import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effecti
 import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { validatorContract } from '@quorum-operator/common/ethereum/genesis-validators.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
-import { judge } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
+import { evaluateAdoption } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
 import { afterAll, describe, expect, test } from 'vitest';
 import { generateGenesisFiles } from './generated-genesis.ts';
-import { askGoQuorum, type GenesisAnswer, SEALED_BLOCK } from './genesis-answers.ts';
+import { type GenesisOutcome, runGenesis, SEALED_BLOCK } from './genesis-answers.ts';
 
 const RECORDED_SEED = 1;
 const RECORDING = new URL('genesis-answers.jsonl', import.meta.url);
@@ -24,16 +24,16 @@ const seed = Number(process.env.GENESIS_SEED ?? RECORDED_SEED);
 const recording = binary !== undefined && seed === RECORDED_SEED && process.env.GENESIS_RECORD === '1';
 
 const digest = (file: string): string => sha256Hex(file).slice(0, 12);
-const cases = (of: number) => generateGenesisFiles(of).map((file, index) => ({ file, index }));
+const cases = (caseSeed: number) => generateGenesisFiles(caseSeed).map((file, index) => ({ file, index }));
 
-function recorded(file: string): GenesisAnswer {
+function recorded(file: string): GenesisOutcome {
   const lines = readFileSync(RECORDING, 'utf8').trim().split('\n');
   const line = lines.find((candidate) => candidate.startsWith(`["${digest(file)}"`));
   if (!line) throw new Error('the generator has changed: run this test with GOQUORUM_BIN and GENESIS_RECORD=1');
-  return JSON.parse(line)[1] as GenesisAnswer;
+  return JSON.parse(line)[1] as GenesisOutcome;
 }
 
-function expectAgreement(file: string, answer: GenesisAnswer): void {
+function expectAgreement(file: string, answer: GenesisOutcome): void {
   const genesis = parseImportedGenesis(file, { blockPeriodSeconds: 1 });
   if (genesis.kind !== 'genesis') throw new Error(`${genesis.message}: ${file}`);
   const { effective } = genesis;
@@ -48,7 +48,9 @@ function expectAgreement(file: string, answer: GenesisAnswer): void {
 
   expect(effectiveConfiguration(answer.stored).config, context).toEqual(effective.config);
   expect(effectiveConfiguration({ ...answer.stored, ...answer.reported }).config, context).toEqual(effective.config);
-  expect(judge({ ...answer.adoption, config: JSON.stringify(answer.stored) }, file).kind, context).toBe('fits');
+  expect(evaluateAdoption({ ...answer.adoption, config: JSON.stringify(answer.stored) }, file).kind, context).toBe(
+    'fits',
+  );
   const at = (block: number) => genesis.consensus.findLast((settings) => settings.block <= block)!;
   expect(answer, context).toMatchObject({
     algorithms: [genesis.algorithm, at(SEALED_BLOCK).algorithm ?? genesis.algorithm],
@@ -78,7 +80,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): genesis par
   });
 
   test.concurrent.each(cases(seed))(`agrees on seed ${seed}, file $index`, async ({ file, index }) => {
-    const answer = await askGoQuorum(binary!, file);
+    const answer = await runGenesis(binary!, file);
     lines[index] = `${JSON.stringify([digest(file), answer])}\n`;
     expectAgreement(file, answer);
     if (seed === RECORDED_SEED && !recording) expect(answer).toEqual(recorded(file));

@@ -39,7 +39,7 @@ const eastKeys = new Map(nodes.map((node) => [node, generateNodeKey()]));
 let client: KubeClient;
 let operator: TestOperator;
 
-const seat = (organization: string, address: string, publicKey: string, host: string) => ({
+const remoteValidator = (organization: string, address: string, publicKey: string, host: string) => ({
   organization,
   address,
   enode: `enode://${publicKey}@${host}:30303`,
@@ -48,10 +48,10 @@ const seat = (organization: string, address: string, publicKey: string, host: st
 function consortium(
   { name, organization, other }: Half,
   genesis: object,
-  seats: readonly { enode: string }[],
+  remoteValidators: readonly { enode: string }[],
 ): UntypedObject {
-  const here = nodes.map((node) => ({ organization, node }));
-  const remote = { enodes: seats.map(({ enode }) => enode), cidrs: ['192.0.2.0/24'] };
+  const hostedValidators = nodes.map((node) => ({ organization, node }));
+  const remote = { enodes: remoteValidators.map(({ enode }) => enode), cidrs: ['192.0.2.0/24'] };
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',
@@ -60,16 +60,16 @@ function consortium(
       environment: 'Development',
       chainId: CHAIN_ID,
       genesis,
-      validators: [...here, ...seats],
+      validators: [...hostedValidators, ...remoteValidators],
       organizations: [{ name: organization }, { name: other, hosted: false, remote }],
     },
   };
 }
 
 const data = async ({ namespace }: Half, name: string) => (await client.get(CONFIGMAPS, { namespace, name }))?.data;
-const genesisOf = (of: Half) => data(of, `${of.name}-genesis`);
-const list = async (of: Half, node: string, file: string) =>
-  JSON.parse((await data(of, `${node}-peers`))![file]!) as string[];
+const genesisOf = (ownHalf: Half) => data(ownHalf, `${ownHalf.name}-genesis`);
+const list = async (ownHalf: Half, node: string, file: string) =>
+  JSON.parse((await data(ownHalf, `${node}-peers`))![file]!) as string[];
 
 async function declareNodes({ name, namespace, organization }: Half): Promise<void> {
   for (const node of nodes) {
@@ -105,20 +105,20 @@ afterAll(async () => {
 
 describe('two halves of a network, each with its own Consortium', () => {
   test('the first half creates a genesis that includes the remote validators', async () => {
-    const seats = [...eastKeys.values()].map(({ address, publicKey }, index) =>
-      seat('bravo', address, publicKey, `192.0.2.${index + 1}`),
+    const remoteValidators = [...eastKeys.values()].map(({ address, publicKey }, index) =>
+      remoteValidator('bravo', address, publicKey, `192.0.2.${index + 1}`),
     );
-    await client.create(CONSORTIUMS, consortium(west, { create: {} }, seats));
+    await client.create(CONSORTIUMS, consortium(west, { create: {} }, remoteValidators));
     await eventually(() => genesisOf(west), 'the genesis is created');
     await declareNodes(west);
   });
 
   test('the second half imports that genesis unchanged and uses its own keys', async () => {
     const { 'genesis.json': genesis } = (await genesisOf(west))!;
-    const seats = (await keysOf(west)).map(({ address, publicKey }, index) =>
-      seat('alpha', address, publicKey, `192.0.2.${index + 101}`),
+    const remoteValidators = (await keysOf(west)).map(({ address, publicKey }, index) =>
+      remoteValidator('alpha', address, publicKey, `192.0.2.${index + 101}`),
     );
-    await client.create(CONSORTIUMS, consortium(east, { import: { genesis } }, seats));
+    await client.create(CONSORTIUMS, consortium(east, { import: { genesis } }, remoteValidators));
     await eventually(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is created');
     for (const [node, key] of eastKeys) {
       await client.create(SECRETS, nodeKeySecret({ ...place(east), node }, key));
@@ -130,17 +130,17 @@ describe('two halves of a network, each with its own Consortium', () => {
 
   test('every node permits all four validators and dials the other three', async () => {
     const all = [...(await keysOf(west)), ...(await keysOf(east))].map(({ publicKey }) => publicKey).sort();
-    for (const of of [west, east]) {
+    for (const ownHalf of [west, east]) {
       for (const node of nodes) {
         await eventually(
-          async () => (await data(of, `${node}-peers`)) !== undefined,
-          `${of.name} has peers of ${node}`,
+          async () => (await data(ownHalf, `${node}-peers`)) !== undefined,
+          `${ownHalf.name} has peers of ${node}`,
           60_000,
         );
         const ids = (enodes: string[]) => enodes.map((enode) => enode.slice(8, 8 + 128)).sort();
-        expect(ids(await list(of, node, 'permissioned-nodes.json'))).toEqual(all);
-        const own = (await keysOf(of))[nodes.indexOf(node)]!.publicKey;
-        const dialled = ids(await list(of, node, 'static-nodes.json')).filter((id) => id !== own);
+        expect(ids(await list(ownHalf, node, 'permissioned-nodes.json'))).toEqual(all);
+        const own = (await keysOf(ownHalf))[nodes.indexOf(node)]!.publicKey;
+        const dialled = ids(await list(ownHalf, node, 'static-nodes.json')).filter((id) => id !== own);
         expect(dialled).toEqual(all.filter((id) => id !== own));
       }
     }
@@ -151,8 +151,9 @@ describe('two halves of a network, each with its own Consortium', () => {
     async () => {
       const keys = [...(await keysOf(west)), ...(await keysOf(east))];
       const sides = [west, west, east, east];
-      const read = async (file: string) => Promise.all(sides.map((of, index) => list(of, nodes[index % 2]!, file)));
-      const genesis = await Promise.all(sides.map(async (of) => (await genesisOf(of))!['genesis.json']!));
+      const read = async (file: string) =>
+        Promise.all(sides.map((ownHalf, index) => list(ownHalf, nodes[index % 2]!, file)));
+      const genesis = await Promise.all(sides.map(async (ownHalf) => (await genesisOf(ownHalf))!['genesis.json']!));
       const [statics, permissioned] = [await read('static-nodes.json'), await read('permissioned-nodes.json')];
       const network = await LocalNetwork.start(binary as string, {
         validators: 4,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { SNAPSHOT_SCRIPT } from '@quorum-operator/operator/controllers/backup/build/snapshot-trial.ts';
-import { judgeSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-trial.ts';
+import { evaluateSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-trial.ts';
 import { parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { StatusPoller } from '@quorum-operator/signer-sidecar/adapters/geth/status-poller.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
@@ -19,7 +19,7 @@ const BLOCKS = 8;
  * Runs the snapshot restore test's script on a copy of the data. The data of a killed node equals a snapshot of a
  * running one.
  */
-function trySnapshot(data: string) {
+function testSnapshot(data: string) {
   const folder = mkdtempSync(join(tmpdir(), 'goquorum-snapshot-'));
   const [bin, copy, report] = ['bin', 'data', 'report'].map((name) => join(folder, name)) as [string, string, string];
   try {
@@ -41,7 +41,7 @@ function trySnapshot(data: string) {
 interface Killed {
   /** The node's head block when it was killed. */
   readonly before: number;
-  readonly snapshot: ReturnType<typeof trySnapshot>;
+  readonly snapshot: ReturnType<typeof testSnapshot>;
   readonly status: () => Promise<NodeStatus>;
   /** Stops geth gracefully and starts it again. */
   readonly restart: () => Promise<unknown>;
@@ -51,7 +51,7 @@ interface Killed {
 }
 
 /** Runs a network under load, kills and restarts its last validator, and then calls `check`. */
-async function afterKill(gcMode: 'Archive' | 'Full', look: (seen: Killed) => Promise<void>): Promise<void> {
+async function afterKill(gcMode: 'Archive' | 'Full', check: (killed: Killed) => Promise<void>): Promise<void> {
   const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
   const load = new Load(network, 4);
   const node = network.nodes[3]!;
@@ -59,27 +59,27 @@ async function afterKill(gcMode: 'Archive' | 'Full', look: (seen: Killed) => Pro
   // Use a new poller each time, because it caches its result for two seconds.
   const status = () => new StatusPoller(chain, 'hash', () => undefined).get();
   const until: Killed['until'] = (holds) => network.until('the node is back', 120, holds);
-  const answers = async () => (await status()).reachable;
+  const isReachable = async () => (await status()).reachable;
   try {
     await network.until('the first block', 120, async () => (await network.blockNumber(node)) >= 1);
     load.start();
     await network.until('blocks', 120, async () => (await network.blockNumber(node)) > BLOCKS);
     const before = await network.blockNumber(node);
     await network.stop(node, 'SIGKILL');
-    const snapshot = trySnapshot(node.folder);
+    const snapshot = testSnapshot(node.folder);
     await network.run(node);
-    await until(answers);
+    await until(isReachable);
     const restart = async () => {
       expect(await network.stop(node, 'SIGTERM')).toBe(0);
       await network.run(node);
-      await until(answers);
+      await until(isReachable);
     };
     const stateOf = (block: number) =>
       network.call(node, 'eth_getProof', [`0x${'0'.repeat(40)}`, [], `0x${block.toString(16)}`]).then(
         () => 'there',
         (error: Error) => error.message,
       );
-    await look({ before, snapshot, status, restart, stateOf, until });
+    await check({ before, snapshot, status, restart, stateOf, until });
   } finally {
     await load.stop();
     await chain.close();
@@ -95,11 +95,11 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator
       expect(headState).toBe(true);
       expect(await stateOf(before)).toBe('there');
       const node = { spec: { gcMode: 'Archive' }, status: { genesisHash } } as never;
-      expect(judgeSnapshot(snapshot, node, before)).toEqual({
+      expect(evaluateSnapshot(snapshot, node, before)).toEqual({
         shown: expect.stringContaining(`at block ${snapshot.head}`),
       });
       const another = { spec: { gcMode: 'Archive' }, status: { genesisHash: `0x${'12'.repeat(32)}` } } as never;
-      expect(judgeSnapshot(snapshot, another, before)).toEqual({ refused: expect.stringContaining('genesis hash') });
+      expect(evaluateSnapshot(snapshot, another, before)).toEqual({ refused: expect.stringContaining('genesis hash') });
     });
   }, 400_000);
 
@@ -107,7 +107,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): a validator
     await afterKill('Full', async ({ before, snapshot, status, restart, stateOf, until }) => {
       expect(snapshot.head).toBeLessThan(before);
       const node = { spec: { gcMode: 'Full' }, status: {} } as never;
-      expect(judgeSnapshot(snapshot, node, before)).toHaveProperty('shown');
+      expect(evaluateSnapshot(snapshot, node, before)).toHaveProperty('shown');
       await until(async () => {
         const { blockNumber = 0, headState } = await status();
         return blockNumber > before + 1 && headState === true;

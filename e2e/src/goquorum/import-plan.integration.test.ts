@@ -4,7 +4,7 @@ import { codes, planReport, readManifests } from '@quorum-operator/cli/test/impo
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { judge } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
+import { evaluateAdoption } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { PlainNode } from './plain-node.ts';
 
@@ -61,7 +61,7 @@ async function expectAdoption(node: PlainNode): Promise<void> {
   const file = join(node.folder, 'planned-genesis.json');
   writeFileSync(file, genesis!);
   await node.stop();
-  expect(judge(await node.inspect(file), genesis!)).toMatchObject({ kind: 'fits' });
+  expect(evaluateAdoption(await node.inspect(file), genesis!)).toMatchObject({ kind: 'fits' });
   expect(await node.init(genesis!)).toBe(true);
 }
 

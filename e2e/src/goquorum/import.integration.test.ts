@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { judge } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
+import { evaluateAdoption } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
 import { parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { ADOPTION_SCRIPT } from '@quorum-operator/operator/domain/chain-data/script.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
@@ -18,7 +18,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
   const heads = new Map<LocalNode, { number: number; hash: string; enode: string }>();
 
   /** Runs the `spec.adopt` Job's script on local directories and evaluates its report. */
-  function look(data: string, declared: string) {
+  function checkAdoption(data: string, declared: string) {
     const scratch = mkdtempSync(join(folder, 'scratch-'));
     const [file, report] = [join(scratch, 'genesis.json'), join(scratch, 'report')];
     writeFileSync(file, declared);
@@ -36,7 +36,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     expect(status, stderr).toBe(0);
     const text = readFileSync(report, 'utf8');
     expect(text.length, 'a termination message holds 4096 bytes').toBeLessThan(4096);
-    return judge(parseReport(text)!, declared);
+    return evaluateAdoption(parseReport(text)!, declared);
   }
 
   /** One SHA-256 over the paths and contents of all files in the directory. */
@@ -73,7 +73,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
   });
 
   test('reports the data as in use while geth runs', () => {
-    expect(look(network.nodes[0]!.folder, genesis)).toMatchObject({ kind: 'used' });
+    expect(checkAdoption(network.nodes[0]!.folder, genesis)).toMatchObject({ kind: 'used' });
   });
 
   test("accepts a stopped node's data without modifying it", async () => {
@@ -83,7 +83,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     }
     for (const node of network.nodes) {
       const before = digest(node.folder);
-      const verdict = look(node.folder, genesis);
+      const verdict = checkAdoption(node.folder, genesis);
       expect(verdict).toMatchObject({ kind: 'fits', head: expect.any(Number) });
       expect((verdict as { head: number }).head).toBeGreaterThanOrEqual(heads.get(node)!.number);
       expect(digest(node.folder)).toBe(before);
@@ -94,7 +94,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     const copy = join(folder, 'copy');
     cpSync(network.nodes[0]!.folder, copy, { recursive: true, filter: (path) => basename(path) !== 'LOCK' });
     const before = digest(copy);
-    expect(look(copy, genesis)).toMatchObject({ kind: 'fits', head: expect.any(Number) });
+    expect(checkAdoption(copy, genesis)).toMatchObject({ kind: 'fits', head: expect.any(Number) });
     expect(digest(copy)).toBe(before);
   });
 
@@ -103,23 +103,23 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     const before = digest(data);
     const other = genesis.replace('"gasLimit":"0x3938700"', '"gasLimit":"0x3938701"');
     expect(other).not.toBe(genesis);
-    expect(look(data, other)).toMatchObject({
+    expect(checkAdoption(data, other)).toMatchObject({
       kind: 'refused',
       message: expect.stringMatching(/block 0 .*0x\w{64}.*0x\w{64}/),
     });
     const slower = genesis.replace('"blockperiodseconds":2', '"blockperiodseconds":5');
-    expect(look(data, slower)).toMatchObject({
+    expect(checkAdoption(data, slower)).toMatchObject({
       message: expect.stringMatching(/differ .*: qbft\.blockperiodseconds \(declared 5, found 2\)/),
     });
     const nothing = join(folder, 'nothing');
     mkdirSync(nothing);
-    expect(look(nothing, genesis)).toMatchObject({
+    expect(checkAdoption(nothing, genesis)).toMatchObject({
       message: expect.stringMatching(/geth\/chaindata.*spec\.adopt\.path/),
     });
     const broken = join(folder, 'broken');
     mkdirSync(join(broken, 'geth', 'chaindata'), { recursive: true });
     writeFileSync(join(broken, 'geth', 'chaindata', 'CURRENT'), 'MANIFEST-000009\n');
-    expect(look(broken, genesis)).toMatchObject({
+    expect(checkAdoption(broken, genesis)).toMatchObject({
       kind: 'refused',
       message: expect.stringMatching(/readable.*10001/),
     });

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
-import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   provider,
   TestPki,
@@ -57,11 +57,11 @@ async function gateway(bench: ImportBench, http: string): Promise<JsonRpcProvide
       database: { kind: 'embedded', directory: 'memory://' },
     },
   });
-  const door = await startDoor(config, pino({ level: 'silent' }));
-  onTestFinished(() => door.stop());
+  const signingGateway = await startGateway(config, pino({ level: 'silent' }));
+  onTestFinished(() => signingGateway.stop());
   const bearer = await issuer.token('alice', 'signer:admin rpc://eth_* rpc://net_*');
-  const session = await beginAndOpen(door.ports.door, pki, bearer, PIN);
-  const client = provider(door.ports.door, pki, bearer, session);
+  const session = await bootstrapAndOpenSession(signingGateway.ports.door, pki, bearer, PIN);
+  const client = provider(signingGateway.ports.door, pki, bearer, session);
   onTestFinished(() => client.destroy());
   return client;
 }

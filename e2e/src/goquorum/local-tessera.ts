@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { managerCertificate } from '../../fixtures/tessera/certificate.ts';
+import { tesseraCertificate } from '../../fixtures/tessera/certificate.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 
 /** One organization's Tessera stand-in on loopback, with mutual TLS. */
@@ -37,7 +37,7 @@ export class LocalTessera {
       LocalTessera,
       LocalTessera,
     ];
-    for (const each of [one, other]) await each.#makeCertificates();
+    for (const each of [one, other]) await each.#createCertificates();
     const trusted = [one, other].map((each) => each.tls.caFile);
     for (const each of [one, other]) each.peerUrl = `https://127.0.0.1:${await freePort()}`;
     await one.#writeConfig(trusted, [other.peerUrl]);
@@ -55,7 +55,7 @@ export class LocalTessera {
 
   static async start(name = 'alpha-tessera'): Promise<LocalTessera> {
     const tessera = new LocalTessera(name);
-    await tessera.#makeCertificates();
+    await tessera.#createCertificates();
     await tessera.#writeConfig();
     await tessera.run();
     return tessera;
@@ -112,18 +112,15 @@ export class LocalTessera {
   }
 
   /** Each CA needs a unique name, because Tessera trusts only the last of two CAs with the same name. */
-  async #makeCertificates(): Promise<void> {
-    const authority = await createAuthority({ commonName: this.name, now: new Date(), days: 1 });
-    const issued = await managerCertificate(authority, 'alpha');
-    writeFileSync(this.file('ca.crt'), authority.certificatePem);
+  async #createCertificates(): Promise<void> {
+    const ca = await createCa({ commonName: this.name, now: new Date(), days: 1 });
+    const issued = await tesseraCertificate(ca, 'alpha');
+    writeFileSync(this.file('ca.crt'), ca.certificatePem);
     writeFileSync(this.file('tls.crt'), issued.certificatePem);
     writeFileSync(this.file('tls.key'), issued.keyPem);
   }
 
-  async #writeConfig(
-    peerAuthorities: readonly string[] = [this.tls.caFile],
-    peers: readonly string[] = [],
-  ): Promise<void> {
+  async #writeConfig(peerCas: readonly string[] = [this.tls.caFile], peers: readonly string[] = []): Promise<void> {
     this.publicKey = this.generateKey('tm');
     this.url = `https://127.0.0.1:${await freePort()}`;
     const { caFile, certFile, keyFile } = this.tls;
@@ -150,7 +147,7 @@ export class LocalTessera {
     const config = {
       features: { enablePrivacyEnhancements: this.#privacyEnhancements },
       jdbc: { url: `jdbc:h2:${this.file('h2')}/tessera` },
-      serverConfigs: [server('P2P', this.peerUrl, peerAuthorities), server('Q2T', this.url, [caFile])],
+      serverConfigs: [server('P2P', this.peerUrl, peerCas), server('Q2T', this.url, [caFile])],
       peer: peers.map((url) => ({ url: `${url}/` })),
       keys: { keyData: [{ privateKeyPath: this.file('tm.key'), publicKeyPath: this.file('tm.pub') }] },
     };

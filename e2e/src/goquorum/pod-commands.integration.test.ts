@@ -20,7 +20,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { PlainNode } from './plain-node.ts';
 
 const binary = process.env.GOQUORUM_BIN;
-const PATIENCE = { timeout: 90_000, interval: 250 };
+const POLL_OPTIONS = { timeout: 90_000, interval: 250 };
 
 const genesisOf = (validator: PlainNode, config: object = {}) =>
   JSON.stringify({
@@ -108,7 +108,7 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
       allowedFutureBlockTimeSeconds: 1,
     };
     await runPod(node, files, { compressedGenesis: true, cleanNodeKey: true, networkId: 10, settings });
-    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(3);
+    await expect.poll(() => node.head(), POLL_OPTIONS).toBeGreaterThan(3);
     expect(await node.call('net_version')).toBe('10');
     expect(await node.call('eth_getBlockByNumber', 'latest', false)).toMatchObject({
       gasLimit: `0x${(4_698_000).toString(16)}`,
@@ -119,7 +119,7 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     const reverting = { data: '0x602a60005360016000fd', gasLimit: 100_000, gasPrice: 0, type: 0, chainId: 1337 };
     const hash = await node.call('eth_sendRawTransaction', await Wallet.createRandom().signTransaction(reverting));
     await expect
-      .poll(() => node.call('eth_getTransactionReceipt', hash), PATIENCE)
+      .poll(() => node.call('eth_getTransactionReceipt', hash), POLL_OPTIONS)
       .toMatchObject({ revertReason: '0x2a' });
   });
 
@@ -128,12 +128,12 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     const genesis = genesisOf(node, { transitions: [{ block: 1, '2FPlus1Enabled': true }] });
     const plan = { initializesOnce: true, settings: { blockPeriodSeconds: 1 } };
     const stop = await runPod(node, { genesis }, plan);
-    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(2);
+    await expect.poll(() => node.head(), POLL_OPTIONS).toBeGreaterThan(2);
     const head = await node.head();
     await stop();
     expect(await node.init(genesis)).toBe(false);
     await runPod(node, { genesis }, plan);
-    await expect.poll(() => node.head(), PATIENCE).toBeGreaterThan(head + 1);
+    await expect.poll(() => node.head(), POLL_OPTIONS).toBeGreaterThan(head + 1);
   });
 
   it("diagnose a member that lacks the network's block period, and sync once it is declared", async () => {
@@ -141,10 +141,10 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     const genesis = genesisOf(validator);
     await validator.init(genesis);
     validator.start(['--networkid', '1337', '--istanbul.blockperiod', '1']);
-    await expect.poll(() => validator.head(), PATIENCE).toBeGreaterThan(3);
+    await expect.poll(() => validator.head(), POLL_OPTIONS).toBeGreaterThan(3);
     const files = { genesis, peers: [validator.enode()] };
     const stop = await runPod(member, files, {});
-    await expect.poll(() => member.head(), PATIENCE).toBeGreaterThanOrEqual(0);
+    await expect.poll(() => member.head(), POLL_OPTIONS).toBeGreaterThanOrEqual(0);
     const parsed = parseImportedGenesis(genesis);
     if (parsed.kind !== 'genesis') throw new Error(parsed.message);
     const consortium = {
@@ -166,9 +166,9 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
       };
       return rejectedBlocks(observeServing({ consortium, genesis: parsed }, status)) ?? '';
     };
-    await expect.poll(diagnosis, PATIENCE).toMatch(/after block 1,.*5 seconds.*spec\.geth\.blockPeriodSeconds/);
+    await expect.poll(diagnosis, POLL_OPTIONS).toMatch(/after block 1,.*5 seconds.*spec\.geth\.blockPeriodSeconds/);
     await stop();
     await runPod(member, files, { settings: { blockPeriodSeconds: 1 } });
-    await expect.poll(() => member.head(), PATIENCE).toBeGreaterThan(await validator.head());
+    await expect.poll(() => member.head(), POLL_OPTIONS).toBeGreaterThan(await validator.head());
   });
 });

@@ -4,7 +4,7 @@
  */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -43,11 +43,11 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
   let members: LocalNode[];
   let pki: TestPki;
   let store: EmbeddedStore;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let token: string;
 
   const ask = async (method: string, params: unknown[]) =>
-    (await post(door.ports.door, pki, rpc(method, params), { token })).body;
+    (await post(gateway.ports.door, pki, rpc(method, params), { token })).body;
   const send = (fields: object) =>
     ask('eth_sendTransaction', [{ from: address, privateFor: [tesseras[1].publicKey], ...fields }]);
 
@@ -85,13 +85,13 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
       tessera: { name, url, tls },
       signer: testSigner({ name: 'default', address, keyId }),
     });
-    door = await startDoor(config, log, { hsm, store });
+    gateway = await startGateway(config, log, { hsm, store });
     const probe = { from: address, to: address, gas: '0x5208', nonce: '0x0' };
     await until(async () => (await ask('eth_signTransaction', [probe])).result !== undefined, 60_000);
   }, 300_000);
 
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await store?.close();
     await network?.remove();
     for (const tessera of tesseras ?? []) tessera.remove();

@@ -6,7 +6,7 @@ import { outcomeOf } from '@quorum-operator/signer-sidecar/adapters/geth/outcome
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { transactionById } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   CHAIN_ID,
@@ -43,7 +43,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   let node: LocalNode;
   let pki: TestPki;
   let store: EmbeddedStore;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let bearer: string;
 
   beforeAll(async () => {
@@ -78,7 +78,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       tessera: { name: tessera.name, url: tessera.url, tls: tessera.tls },
       signer: testSigner({ name: 'default', address, keyId: hsm.account.keyId }),
     });
-    door = await startDoor(config, log, { hsm, store });
+    gateway = await startGateway(config, log, { hsm, store });
     await until(async () => (await ask('eth_accounts')).result !== undefined, 30_000);
     await until(
       async () => (await ask('eth_signTransaction', [{ ...call('0x01'), nonce: '0x0' }])).result !== undefined,
@@ -86,7 +86,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   }, 180_000);
 
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await store?.close();
     await network?.remove();
     tessera?.remove();
@@ -96,7 +96,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   });
 
   const ask = async (method: string, params: unknown[] = []) =>
-    (await post(door.ports.door, pki, rpc(method, params), { token: bearer })).body;
+    (await post(gateway.ports.door, pki, rpc(method, params), { token: bearer })).body;
   const call = (data: string, more: object = {}) => ({ from: address, to: receiver, data, gas: '0x186a0', ...more });
 
   async function mined(hash: string): Promise<{ input: string; v: string; blockNumber: string; nonce: string }> {
@@ -246,7 +246,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   test('a repeated Idempotency-Key returns the same transaction, or a conflict for another payload', async () => {
     const send = async (data: string) =>
       (
-        await post(door.ports.door, pki, rpc('eth_sendTransaction', [call(data, { privateFor: [] })]), {
+        await post(gateway.ports.door, pki, rpc('eth_sendTransaction', [call(data, { privateFor: [] })]), {
           token: bearer,
           headers: { 'idempotency-key': 'private-order-1' },
         })
@@ -262,7 +262,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     const fields = call(`0x${hex('half way')}`, { nonce, privateFor: [], gasPrice: '0x0' });
     const raw = (await ask('eth_signTransaction', [fields])).result as string;
     const digest = `0x${/b840([0-9a-f]{128})/.exec(raw)![1]}`;
-    await tessera.running!.manager.sendSigned(Buffer.from(digest.slice(2), 'hex').toString('base64'), []);
+    await tessera.running!.payloads.sendSigned(Buffer.from(digest.slice(2), 'hex').toString('base64'), []);
     const atGeth = await network.call(node, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]).catch(String);
     expect(atGeth).toContain('500');
     const { result, error } = await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
@@ -275,7 +275,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     const send = (text: string) =>
       ask('eth_sendTransaction', [call(`0x${hex(text)}`, { privateFor: [recipient.publicKey] })]);
     const received = async (digest: string) => {
-      const kept = await recipient.running!.manager.receive(
+      const kept = await recipient.running!.payloads.receive(
         Buffer.from(digest.slice(2), 'hex').toString('base64'),
         false,
       );
@@ -286,9 +286,9 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     expect(await received((await mined(first)).input)).toBe('to bravo');
     recipient.stop();
     const before = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
-    for (const words of ['410', 'Recipient not found for key']) {
+    for (const fragment of ['410', 'Recipient not found for key']) {
       const { error } = await send('nobody gets this');
-      expect(error.message).toContain(words);
+      expect(error.message).toContain(fragment);
       expect(error.data).toMatchObject({ reason: 'recipient_unavailable', retryable: true });
     }
     expect(await network.call(node, 'eth_getTransactionCount', [address, 'pending'])).toBe(before);

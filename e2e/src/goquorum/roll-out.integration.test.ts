@@ -57,7 +57,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): restarts', 
       perSecond: 1,
       haltSeconds: 100, // Unaided, they would agree only when the sixth round ends, 190 s after the last block.
       remedy: 'operator',
-      patienceSeconds: 150,
+      timeoutSeconds: 150,
     });
     expect(seconds).toBeLessThan(80);
     expect([1, 2]).toContain(restarts);

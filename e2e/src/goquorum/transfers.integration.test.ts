@@ -1,7 +1,7 @@
 /** Tests the transfer API against real GoQuorum's errors, receipts and blocks. */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm, noCheckpoints } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -26,11 +26,11 @@ const functions = new Interface(['function balanceOf(address) view returns (uint
 
 describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BIN)', () => {
   const hsm = new MemoryHsm(4_711);
-  const stranger = new Wallet(`0x${'51'.repeat(32)}`);
+  const otherAccount = new Wallet(`0x${'51'.repeat(32)}`);
   let network: LocalNetwork;
   let node: LocalNode;
   let pki: TestPki;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let bearer: string;
   let nonce = 0;
 
@@ -47,24 +47,24 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
       upstream: { http: `http://127.0.0.1:${node.httpPort}` },
       signer: testSigner(hsm.account),
     });
-    door = await startDoor(config, log, { hsm, store, checkpoints: noCheckpoints });
+    gateway = await startGateway(config, log, { hsm, store, checkpoints: noCheckpoints });
     await store.whenReady();
     await until(async () => (await send({ amount: '0' })).status === 400, 60_000);
   }, 180_000);
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await network?.remove();
     pki?.remove();
   });
 
   const send = (body: object): Promise<Reply> =>
-    post(door.ports.door, pki, { receiver, wait: 30, ...body }, { path: '/v1/transfers', token: bearer });
+    post(gateway.ports.door, pki, { receiver, wait: 30, ...body }, { path: '/v1/transfers', token: bearer });
 
   /** Sends a transaction from another account and waits for its receipt. Returns the address of a created contract. */
-  async function strangers(to: string | undefined, data: string): Promise<string> {
+  async function sendFromOtherAccount(to: string | undefined, data: string): Promise<string> {
     const fields = { nonce, data, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
     nonce += 1;
-    const raw = await stranger.signTransaction(to === undefined ? fields : { ...fields, to });
+    const raw = await otherAccount.signTransaction(to === undefined ? fields : { ...fields, to });
     const hash = await network.call<string>(node, 'eth_sendRawTransaction', [raw]);
     let receipt: { contractAddress: string } | null = null;
     await until(async () => {
@@ -74,7 +74,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     return receipt!.contractAddress;
   }
   const newToken = async (supply: bigint) =>
-    (await strangers(undefined, tokenCreation(hsm.account.address, supply))).toLowerCase();
+    (await sendFromOtherAccount(undefined, tokenCreation(hsm.account.address, supply))).toLowerCase();
 
   test('concurrent transfers spend the whole balance and never more', async () => {
     const token = await newToken(100n);
@@ -98,7 +98,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
       const pause = functions.encodeFunctionData('setMode', [tokenModes[mode]]);
       let paused = false;
       hsm.before = async () => {
-        if (!paused) await strangers(token, pause);
+        if (!paused) await sendFromOtherAccount(token, pause);
         paused = true;
       };
       const after = await send({ amount: '1', token });

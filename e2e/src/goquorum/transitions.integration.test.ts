@@ -16,7 +16,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init w
   let network: LocalNetwork;
   let node: LocalNode;
   let genesis: string;
-  const given = (...forks: Fork[]) => network.initialise(node, withForks(genesis, forks).text);
+  const initWith = (...forks: Fork[]) => network.initialise(node, withForks(genesis, forks).text);
 
   beforeAll(async () => {
     network = await LocalNetwork.start(binary as string, { validators: 1 });
@@ -30,26 +30,26 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): geth init w
   // These tests depend on their order: each uses the database that the previous one left.
   test('accepts adding, changing and removing future transitions, but not removing all transitions', () => {
     expect(network.initialise(node, genesis)).toBeUndefined();
-    expect(given(fork(3), fork(1000))).toBeUndefined();
-    expect(given(fork(3), fork(900, { blockPeriodSeconds: 2 }))).toBeUndefined();
-    expect(given(fork(3))).toBeUndefined();
+    expect(initWith(fork(3), fork(1000))).toBeUndefined();
+    expect(initWith(fork(3), fork(900, { blockPeriodSeconds: 2 }))).toBeUndefined();
+    expect(initWith(fork(3))).toBeUndefined();
     expect(network.initialise(node, genesis)).toMatch(/missing transitions information/);
   });
 
   test('accepts a first transition in the past, so the operator must refuse it', () => {
     // Block 3 was sealed without this transition, yet the previous test's init accepted it.
-    expect(given(fork(3))).toBeUndefined();
+    expect(initWith(fork(3))).toBeUndefined();
   });
 
   test('refuses changes to only some settings of a passed transition', () => {
-    expect(given(fork(3, { blockPeriodSeconds: 3 }))).toMatch(/BlockPeriodSeconds historical data does not match/);
-    expect(given(fork(3, { requestTimeoutSeconds: 6 }))).toMatch(
+    expect(initWith(fork(3, { blockPeriodSeconds: 3 }))).toMatch(/BlockPeriodSeconds historical data does not match/);
+    expect(initWith(fork(3, { requestTimeoutSeconds: 6 }))).toMatch(
       /RequestTimeoutSeconds historical data does not match/,
     );
-    expect(given(fork(4))).toMatch(/historical data does not match/);
-    expect(given(fork(3), fork(5))).toMatch(/updating transitions for past/);
-    expect(given(fork(3, { maxRequestTimeoutSeconds: 90 }))).toBeUndefined();
-    expect(given(fork(3, { emptyBlockPeriodSeconds: 2 }))).toBeUndefined();
+    expect(initWith(fork(4))).toMatch(/historical data does not match/);
+    expect(initWith(fork(3), fork(5))).toMatch(/updating transitions for past/);
+    expect(initWith(fork(3, { maxRequestTimeoutSeconds: 90 }))).toBeUndefined();
+    expect(initWith(fork(3, { emptyBlockPeriodSeconds: 2 }))).toBeUndefined();
   });
 
   test('accepts changed consensus settings in the genesis, so adoption must compare them', () => {

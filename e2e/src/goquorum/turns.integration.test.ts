@@ -1,5 +1,5 @@
 import { nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
-import { turnsAlike } from '@quorum-operator/common/ethereum/turns.ts';
+import { isProposerOrderStable } from '@quorum-operator/common/ethereum/turns.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { rollOut, type Step } from '@quorum-operator/tools/goquorum/roll-out.ts';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -43,7 +43,7 @@ describe.skipIf(binary === undefined)(
       network.until('each validator proposes', 120, async () => new Set(await proposers(4)).size === keys.length);
 
     it('a preliminary run of geth keeps the proposer order stable across restarts', { timeout: 300_000 }, async () => {
-      expect(turnsAlike(keys.map(({ address }) => address))).toBe(false);
+      expect(isProposerOrderStable(keys.map(({ address }) => address))).toBe(false);
       network = await LocalNetwork.start(binary!, { validators: keys.length, keys, firstRun: true });
       await network.until(
         'a first round',
@@ -94,7 +94,7 @@ describe.skipIf(binary === undefined)(
         timeout: 600_000,
       },
       async (set, validators) => {
-        expect(turnsAlike(validators.map(({ address }) => address))).toBe(false);
+        expect(isProposerOrderStable(validators.map(({ address }) => address))).toBe(false);
         network = await LocalNetwork.start(binary!, { validators: validators.length, keys: validators });
         await network.until(
           'a first round',

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { allNodes } from '@quorum-operator/operator/domain/directory/directory.ts';
-import type { DoorTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
+import type { GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
 import { type Party, VotingCluster } from '@quorum-operator/operator/test/validators/testing.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -15,15 +15,15 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   let east: VotingCluster;
 
   /** Replaces the gateways by calling the nodes' loopback ports directly. */
-  const doors = {
-    consensus: ({ servername }: DoorTarget, method: string, params: readonly unknown[] = []) => {
+  const gateways = {
+    consensus: ({ servername }: GatewayTarget, method: string, params: readonly unknown[] = []) => {
       const index = organizations.findIndex((name) => servername === `validator.demo-${name}.svc`);
       return network.call<unknown>(network.nodes[index]!, method, params);
     },
   };
 
   const fifth = () => parties[4]!.identity;
-  const seated = () => network.call<string[]>(network.nodes[0]!, 'istanbul_getValidators');
+  const validatorSet = () => network.call<string[]>(network.nodes[0]!, 'istanbul_getValidators');
   const proposals = () =>
     Promise.all(network.validators.map((node) => network.call<object>(node, 'istanbul_candidates')));
   const lists = ({ directory }: VotingCluster) =>
@@ -32,19 +32,19 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   /** Reconciles both clusters every two seconds until the condition holds, for at most 90 rounds. */
   async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
     for (let round = 0; round < 90; round++) {
-      await Promise.all([west.look(), east.look()]);
+      await Promise.all([west.reconcile(), east.reconcile()]);
       if (await holds()) return;
       await sleep(2_000); // One block period, because votes are cast in blocks.
     }
-    throw new Error(`${what}: not yet; ${west.condition?.message}\n${await network.standing()}`);
+    throw new Error(`${what}: not yet; ${west.condition?.message}\n${await network.describeNodes()}`);
   }
 
   beforeAll(async () => {
     network = await LocalNetwork.start(binary as string, { validators: 4, members: 1 });
     parties = network.nodes.map(({ key }, index) => ({ organization: organizations[index]!, identity: key }));
     const four = parties.slice(0, 4);
-    west = new VotingCluster(parties.slice(0, 2), four, doors);
-    east = new VotingCluster(parties.slice(2, 4), four, doors);
+    west = new VotingCluster(parties.slice(0, 2), four, gateways);
+    east = new VotingCluster(parties.slice(2, 4), four, gateways);
     await network.until('block 2 at every node', 90, async () => {
       const heads = await Promise.all(network.nodes.map((node) => network.blockNumber(node)));
       return heads.every((head) => head >= 2);
@@ -69,10 +69,10 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
       ),
     });
     expect(east.condition).toBeUndefined();
-    expect(await seated()).toHaveLength(4);
+    expect(await validatorSet()).toHaveLength(4);
     east.declare(parties);
     await until('the validator to be voted in and all proposals withdrawn', async () => {
-      return (await seated()).length === 5 && (await proposals()).every((one) => Object.keys(one).length === 0);
+      return (await validatorSet()).length === 5 && (await proposals()).every((one) => Object.keys(one).length === 0);
     });
     expect(west.condition).toBeUndefined();
     expect(west.events.map(({ reason }) => reason)).toContain('VotedIn');
@@ -85,7 +85,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
     expect(lists(west)).toBe(true);
     east.declare(parties.slice(0, 4));
     await until('the validator to be voted out and all proposals withdrawn', async () => {
-      return (await seated()).length === 4 && (await proposals()).every((one) => Object.keys(one).length === 0);
+      return (await validatorSet()).length === 4 && (await proposals()).every((one) => Object.keys(one).length === 0);
     });
     await until('out of both directories', async () => !lists(west) && !lists(east));
     const head = await network.blockNumber(network.nodes[0]!);

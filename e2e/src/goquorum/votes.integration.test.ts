@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DoorTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
+import type { GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
 import { takeVote, type VotingNode } from '@quorum-operator/operator/domain/voting/ballot.ts';
 import type { Decision } from '@quorum-operator/operator/domain/voting/decide.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
@@ -14,8 +14,8 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
   let nodes: [LocalNode, LocalNode, LocalNode, LocalNode, LocalNode];
 
   /** Replaces the gateways by calling the nodes' loopback ports directly. */
-  const doors = {
-    consensus: (target: DoorTarget, method: string, params: readonly unknown[] = []) =>
+  const gateways = {
+    consensus: (target: GatewayTarget, method: string, params: readonly unknown[] = []) =>
       network.call<unknown>(nodes.find(({ httpPort }) => httpPort === target.port)!, method, params),
   };
 
@@ -38,12 +38,12 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     const kinds: string[] = [];
     for (let round = 0; round < 90; round++) {
       const request = { subject: subject.key.address, goal, confirmed, voters: voters(withholding) };
-      const last = await takeVote(doors, request, log);
+      const last = await takeVote(gateways, request, log);
       if (kinds.at(-1) !== last.kind) kinds.push(last.kind);
       if (last.kind === 'done' || last.kind === 'blocked') return { last, kinds };
       await sleep(2_000); // One block period, because votes are cast in blocks.
     }
-    throw new Error(`the vote did not end: ${kinds.join(', ')}\n${await network.standing()}`);
+    throw new Error(`the vote did not end: ${kinds.join(', ')}\n${await network.describeNodes()}`);
   }
 
   const proposals = () =>
@@ -95,7 +95,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     expect(await network.call(fifth, 'istanbul_isValidator')).toBe(false);
     // With two of the three required votes, the change stays pending.
     const request = { subject: fifth.key.address, goal: 'in' as const, confirmed: false };
-    const pending = await takeVote(doors, { ...request, voters: voters([third, fourth]) }, log);
+    const pending = await takeVote(gateways, { ...request, voters: voters([third, fourth]) }, log);
     expect(pending).toMatchObject({ kind: 'vote', progress: { needed: 3 } });
     expect(pending.kind === 'vote' && pending.progress.given).toHaveLength(2);
     expect(await network.call(second, 'istanbul_candidates')).toEqual({ [fifth.key.address]: true });

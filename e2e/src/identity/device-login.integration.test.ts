@@ -4,8 +4,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { ask, ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
-import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { ProxyProcess, sendRequest } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
   AUDIENCE,
   rpc,
@@ -86,7 +86,7 @@ test('a device login obtains and refreshes tokens, and restarts when the grant i
   const [{ provider, issuer, key }, pki] = await Promise.all([startProvider(), TestPki.create()]);
   onTestFinished(() => pki.remove());
   const config = testConfig(pki, { issuers: [{ issuer, audience: AUDIENCE, jwks: { keys: [key] } }] });
-  const gateway = await startDoor(config, pino({ level: 'silent' }));
+  const gateway = await startGateway(config, pino({ level: 'silent' }));
   onTestFinished(() => gateway.stop());
   let refreshes = 0;
   provider.on('grant.success', ({ oidc }) => {
@@ -105,7 +105,7 @@ test('a device login obtains and refreshes tokens, and restarts when the grant i
   const grant = await approve(provider, codes()[0]!);
   const url = await proxy.url;
   expect(proxy.stderr).toContain('no signer');
-  const accounts = async () => (await ask(url, rpc('eth_accounts'))).json;
+  const accounts = async () => (await sendRequest(url, rpc('eth_accounts'))).json;
 
   // A public client's refresh token is rotated, so the second refresh needs the one from the first.
   await until(async () => {

@@ -19,7 +19,7 @@ import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { issuersControllers } from '@quorum-operator/operator/controllers/issuers/controller.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
-import { DoorClient, type DoorTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
+import { GatewayClient, type GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
 import { operatorCredentials } from '@quorum-operator/operator/domain/gateway-client/credentials.ts';
 import {
   podOf,
@@ -64,19 +64,20 @@ export class GatewayRig {
   async startOperator(allowedHosts: string[]): Promise<void> {
     await this.operator?.stop();
     const port = this.#ports.ops;
-    class LoopbackDoors extends DoorClient {
-      override issuers = (target: DoorTarget) => super.issuers({ ...target, port });
-      override status = (target: DoorTarget) => super.status({ ...target, port });
-      override evidence = (target: DoorTarget) => super.evidence({ ...target, port });
-      override metrics = (target: DoorTarget) => super.metrics({ ...target, port });
-      override consensus: DoorClient['consensus'] = (target, ...call) => super.consensus({ ...target, port }, ...call);
+    class LoopbackGateways extends GatewayClient {
+      override issuers = (target: GatewayTarget) => super.issuers({ ...target, port });
+      override status = (target: GatewayTarget) => super.status({ ...target, port });
+      override evidence = (target: GatewayTarget) => super.evidence({ ...target, port });
+      override metrics = (target: GatewayTarget) => super.metrics({ ...target, port });
+      override consensus: GatewayClient['consensus'] = (target, ...call) =>
+        super.consensus({ ...target, port }, ...call);
     }
     const credentials = operatorCredentials(this.client, this.#operatorNamespace, () => new Date());
     this.operator = await startOperator(
       apiServer().kubeconfig,
       this.#operatorNamespace,
       [quorumNodeController, issuersControllers],
-      new LoopbackDoors({ credentials }),
+      new LoopbackGateways({ credentials }),
       { ISSUER_HOSTS: JSON.stringify(allowedHosts) },
     );
   }

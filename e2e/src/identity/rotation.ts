@@ -1,7 +1,7 @@
 /** Helpers for the key rotation tests: a certificate for the provider, HTTPS calls to it, and load on the gateway. */
 import { once } from 'node:events';
 import { request } from 'node:https';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { decodeProtectedHeader } from 'jose';
 import type { GatewayRig } from './gateway-rig.ts';
@@ -14,10 +14,10 @@ export interface ProviderTls {
 
 export async function providerTls(): Promise<ProviderTls> {
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'provider CA', now, days: 1 });
+  const ca = await createCa({ commonName: 'provider CA', now, days: 1 });
   const names = { commonName: 'provider', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'], uris: [] };
-  const { certificatePem, keyPem } = await issueCertificate({ authority, now, days: 1, ...names, usages: ['server'] });
-  return { ca: authority.certificatePem, cert: certificatePem, key: keyPem };
+  const { certificatePem, keyPem } = await issueCertificate({ ca, now, days: 1, ...names, usages: ['server'] });
+  return { ca: ca.certificatePem, cert: certificatePem, key: keyPem };
 }
 
 export interface ProviderCall {

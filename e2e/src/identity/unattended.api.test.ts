@@ -11,10 +11,10 @@ import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import {
   AUDIENCE,
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   post,
   rpc,
@@ -43,7 +43,7 @@ let daysAhead = 0;
 let pki: TestPki;
 let chain: TestChain;
 let hsm: TestToken;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let humanToken: TokenMaker;
 let backend: ChildProcess | undefined;
 let userId: string;
@@ -59,7 +59,7 @@ function project(name: string, text: string): void {
 }
 
 async function rest(token: string, path: string, body: object | '', headers = {}) {
-  const reply = await post(door.ports.door, pki, body, { path, token, headers });
+  const reply = await post(gateway.ports.door, pki, body, { path, token, headers });
   expect(reply.status, reply.text).toBeLessThan(300);
   return reply.body;
 }
@@ -93,8 +93,13 @@ beforeAll(async () => {
     upstream: { http: chain.url },
     signer: tokenSigner(hsm, { policiesFile: pki.file('policies.json') }),
   });
-  door = await startDoor(config, createLogger('silent', 'door'), { ledger: false });
-  await beginAndOpen(door.ports.door, pki, await adminToken(), readFileSync(hsm.options.pinFile, 'utf8').trim());
+  gateway = await startGateway(config, createLogger('silent', 'door'), { ledger: false });
+  await bootstrapAndOpenSession(
+    gateway.ports.door,
+    pki,
+    await adminToken(),
+    readFileSync(hsm.options.pinFile, 'utf8').trim(),
+  );
   const { code, user } = await asAdministrator('/v1/users', { issuer: spec.issuer, subject: SUBJECT });
   userId = user.id;
   await rest(await serviceToken('10m'), '/v1/enrolments', { code, password: PASSWORD });
@@ -102,7 +107,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   backend?.kill();
-  await door?.stop();
+  await gateway?.stop();
   await chain?.stop();
   vi.restoreAllMocks();
   pki?.remove();
@@ -113,7 +118,7 @@ afterAll(async () => {
 test("refuses to sign with only the token, another ServiceAccount's token or a token for the API server", async () => {
   const send = rpc('eth_sendTransaction', [{ from: hsm.record.keys[0]!.address, to: policyFields.receivers[0] }]);
   const reason = async (token: string, headers = {}) =>
-    (await post(door.ports.door, pki, send, { token, headers })).body.error.data.reason;
+    (await post(gateway.ports.door, pki, send, { token, headers })).body.error.data.reason;
   const password = { 'quorum-password': encodeURIComponent(PASSWORD) };
   await kubectl('create', 'serviceaccount', 'neighbour', '-n', NAMESPACE);
   expect(await reason(await serviceToken('10m'))).toBe('session_required');
@@ -126,7 +131,7 @@ test('the backend keeps signing across token and session expiry and PIN and pass
   project('password', `${PASSWORD}\n`);
   project('ca.crt', pki.organization.certificatePem);
   const env = {
-    GATEWAY_URL: `https://127.0.0.1:${door.ports.door}`,
+    GATEWAY_URL: `https://127.0.0.1:${gateway.ports.door}`,
     RECEIVER: policyFields.receivers[0],
     CREDENTIALS: mount,
     INTERVAL_SECONDS: '0.2',

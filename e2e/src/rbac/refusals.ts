@@ -1,5 +1,5 @@
 import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
-import { NOBODY } from '@quorum-operator/operator/controllers/checklist/observe/cluster.ts';
+import { PROBE_TARGET_NAME } from '@quorum-operator/operator/controllers/checklist/observe/cluster.ts';
 
 /** Time for permissions in a namespace to settle after its RoleBinding is created or deleted. */
 const SETTLING_MS = 30_000;
@@ -19,7 +19,7 @@ interface Span {
 export function unexplainedRefusals(entries: readonly AuditEntry[], user: string, binding: string): AuditEntry[] {
   const spans = new Map<string, Span[]>();
   for (const entry of entries) {
-    const { namespace, event } = rightsEvent(entry, binding) ?? {};
+    const { namespace, event } = permissionEvent(entry, binding) ?? {};
     if (namespace === undefined) continue;
     const time = Date.parse(entry.time);
     const known = spans.get(namespace) ?? [];
@@ -30,24 +30,24 @@ export function unexplainedRefusals(entries: readonly AuditEntry[], user: string
     if (endsBy) known.push({ from: time - SETTLING_MS, to: Number.POSITIVE_INFINITY, endsBy });
     else if (!open) known.push({ from: time - SETTLING_MS, to: time + SETTLING_MS });
   }
-  return entries.filter(({ code, user: who, namespace, name, time }) => {
+  return entries.filter(({ code, user: requester, namespace, name, time }) => {
     // The checklist's probes are meant to be denied.
-    if (code !== 403 || who !== user || name === NOBODY) return false;
+    if (code !== 403 || requester !== user || name === PROBE_TARGET_NAME) return false;
     const moment = Date.parse(time);
     return !(spans.get(namespace ?? '') ?? []).some(({ from, to }) => from < moment && moment < to);
   });
 }
 
-type RightsEvent = 'new' | 'bound' | 'changed' | 'going' | 'gone';
+type PermissionEvent = 'new' | 'bound' | 'changed' | 'going' | 'gone';
 
 /**
  * Classifies a request that affects the operator's permissions in a namespace: a write to its RoleBinding, or the
  * namespace's creation, update, deletion or finalization.
  */
-function rightsEvent(
+function permissionEvent(
   { verb, resource, name, namespace, code }: AuditEntry,
   binding: string,
-): { namespace: string | undefined; event: RightsEvent } | undefined {
+): { namespace: string | undefined; event: PermissionEvent } | undefined {
   if (code >= 400 || ['get', 'list', 'watch'].includes(verb)) return undefined;
   if (resource === 'namespaces') {
     return { namespace: name, event: verb === 'delete' ? 'going' : code === 201 ? 'new' : 'changed' };

@@ -1,6 +1,6 @@
 import { issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { type CertificateFacts, inspect, renewalTime } from '@quorum-operator/operator/domain/pki/inspect.ts';
+import { type CertificateFields, inspect, renewalTime } from '@quorum-operator/operator/domain/pki/inspect.ts';
 import { secretData } from '@quorum-operator/operator/domain/pki/secrets.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { secretTexts } from './manager-calls.ts';
@@ -13,7 +13,7 @@ export interface AgedCertificate {
   readonly due: number;
 }
 
-interface Place {
+interface CertificateRef {
   readonly namespace: string;
   readonly name: string;
   /** Name of the issuing CA's Secret, in the same namespace. */
@@ -24,7 +24,11 @@ interface Place {
  * Replaces the certificate in a Secret with a backdated copy from the same CA, so that its renewal is due soon.
  * @param dueInMs time until the renewal is due
  */
-export async function ageCertificate(cluster: Cluster, place: Place, dueInMs: number): Promise<AgedCertificate> {
+export async function ageCertificate(
+  cluster: Cluster,
+  place: CertificateRef,
+  dueInMs: number,
+): Promise<AgedCertificate> {
   const pem = await issueEarlier(cluster, place, (facts) => Date.now() + dueInMs - renewalTime(facts).getTime());
   return { pem, due: renewalTime(inspect(pem)).getTime() };
 }
@@ -33,15 +37,15 @@ export async function ageCertificate(cluster: Cluster, place: Place, dueInMs: nu
  * Replaces the certificate with a backdated copy that expires in `inMs`. A running operator renews it at once.
  * @returns the expiry
  */
-export async function endCertificate(cluster: Cluster, place: Place, inMs: number): Promise<Date> {
+export async function expireCertificate(cluster: Cluster, place: CertificateRef, inMs: number): Promise<Date> {
   return inspect(await issueEarlier(cluster, place, ({ notAfter }) => Date.now() + inMs - notAfter.getTime())).notAfter;
 }
 
 /** @param shiftOf returns the milliseconds by which to move the validity period */
 async function issueEarlier(
   cluster: Cluster,
-  { namespace, name, caSecret }: Place,
-  shiftOf: (facts: CertificateFacts) => number,
+  { namespace, name, caSecret }: CertificateRef,
+  shiftOf: (facts: CertificateFields) => number,
 ): Promise<string> {
   const [own, issuer] = await Promise.all([name, caSecret].map((one) => secretTexts(cluster, one, namespace)));
   const facts = inspect(own!('tls.crt'));
@@ -50,7 +54,7 @@ async function issueEarlier(
   const days = Math.floor((end - facts.notBefore.getTime()) / DAY_MS);
   const { certificatePem: pem, keyPem } = await issueCertificate({
     ...facts,
-    authority: { certificatePem: issuer!('tls.crt'), keyPem: issuer!('tls.key') },
+    ca: { certificatePem: issuer!('tls.crt'), keyPem: issuer!('tls.key') },
     now: new Date(end - days * DAY_MS + shiftOf(facts)),
     days,
   });

@@ -29,7 +29,7 @@ interface Backup {
  * An organization's backup volume, the age identity that decrypts its backups, and a host directory that outlives the
  * organization. Local clusters only, because the volume is read directly on the host.
  */
-export class BackupPlace {
+export class BackupVolume {
   readonly folder: string;
   readonly identity: string;
   readonly #cluster: Cluster;
@@ -44,17 +44,17 @@ export class BackupPlace {
     this.identity = join(folder, 'identity.txt');
   }
 
-  static async open(cluster: Cluster, organization: string): Promise<BackupPlace> {
+  static async open(cluster: Cluster, organization: string): Promise<BackupVolume> {
     const folder = await mkdtemp(join(tmpdir(), 'quorum-custody-'));
     const key = await generateX25519Identity();
-    const place = new BackupPlace(cluster, organization, folder, await identityToRecipient(key));
+    const place = new BackupVolume(cluster, organization, folder, await identityToRecipient(key));
     await writeFile(place.identity, `${key}\n`, { mode: 0o600 });
     await applyManifests(cluster, [claim(organizationNamespace(organization))]);
     return place;
   }
 
   /** Creates a QuorumBackup, which starts its first backup at once, and waits for the restore test to pass. */
-  async make(name: string, timeoutSeconds: number, spec: object = {}): Promise<{ name: string; contents: string[] }> {
+  async create(name: string, timeoutSeconds: number, spec: object = {}): Promise<{ name: string; contents: string[] }> {
     const namespace = organizationNamespace(this.#organization);
     await applyManifests(this.#cluster, [
       {
@@ -87,7 +87,7 @@ export class BackupPlace {
    * Copies a QuorumBackup's files out of the cluster.
    * @returns the directory, for `kubectl quorum restore --from`
    */
-  async bringOut(name: string): Promise<string> {
+  async copyOut(name: string): Promise<string> {
     const path = 'jsonpath={.spec.volumeName}';
     const namespace = organizationNamespace(this.#organization);
     const volume = (await this.#cluster.kubectl(['get', 'pvc', CLAIM, '-n', namespace, '-o', path])).stdout;

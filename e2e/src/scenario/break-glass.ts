@@ -12,8 +12,8 @@ export async function declareEmergency(cluster: Cluster, reason: string): Promis
   const { stdout } = await cluster.kubectl(['get', 'ns', '-l', 'quorum-operator.io/organization', '-o', 'name']);
   const namespaces = stdout.trim().split('\n').filter(Boolean);
   const until = new Date(Date.now() + 7_200_000).toISOString().replace(/\.\d+Z/, 'Z');
-  const words = [until, reason, USER].map((word, index) => `${KEYS[index]}=${word}`);
-  await cluster.kubectl(['annotate', '--overwrite', ...namespaces, ...words, ...BREAK_GLASS]);
+  const annotations = [until, reason, USER].map((word, index) => `${KEYS[index]}=${word}`);
+  await cluster.kubectl(['annotate', '--overwrite', ...namespaces, ...annotations, ...BREAK_GLASS]);
   // Admission reads the API server's namespace cache, which lags briefly.
   await new Promise((resolve) => setTimeout(resolve, 500));
   return namespaces;

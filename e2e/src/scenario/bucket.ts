@@ -2,14 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { hostProgram, PROGRAM_MOUNT, programVolume } from '@quorum-operator/tools/cluster/local/addons.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
-import { quorumInside } from './kubectl-quorum.ts';
+import { quorumInClusterNetwork } from './kubectl-quorum.ts';
 
 /** Namespace of the S3 server, which stands for third-party storage. */
 const STORAGE_NAMESPACE = 'backup-storage';
@@ -35,43 +35,43 @@ export class Bucket {
   readonly folder: string;
   readonly #cluster: Cluster;
   /** Namespace of the QuorumBackup. */
-  readonly #beside: string;
-  readonly #place: string;
+  readonly #backupNamespace: string;
+  readonly #directory: string;
   /** Cluster IP of the server's Service. The host cannot resolve cluster DNS names. */
   readonly #address: string;
 
-  private constructor(cluster: Cluster, beside: string, place: string, address: string) {
+  private constructor(cluster: Cluster, backupNamespace: string, directory: string, address: string) {
     this.#cluster = cluster;
-    this.#beside = beside;
-    this.#place = place;
+    this.#backupNamespace = backupNamespace;
+    this.#directory = directory;
     this.#address = address;
-    this.folder = join(place, 'buckets', BUCKET);
+    this.folder = join(directory, 'buckets', BUCKET);
   }
 
   /**
    * Starts the server, after removing any left by an earlier run.
    * @param backupNamespace namespace of the QuorumBackup
    */
-  static async open(cluster: Cluster, beside: string): Promise<Bucket> {
+  static async open(cluster: Cluster, backupNamespace: string): Promise<Bucket> {
     const { versitygw: program } = await ensurePrograms(['versitygw'], consoleOutput().line);
     await removeServer(cluster);
-    const place = await mkdtemp(join(tmpdir(), 'quorum-bucket-'));
+    const directory = await mkdtemp(join(tmpdir(), 'quorum-bucket-'));
     const address = await startService(cluster);
-    const bucket = new Bucket(cluster, beside, place, address);
+    const bucket = new Bucket(cluster, backupNamespace, directory, address);
     await mkdir(bucket.folder, { recursive: true });
-    await mkdir(join(place, 'metadata'));
+    await mkdir(join(directory, 'metadata'));
     await bucket.#start(program);
     return bucket;
   }
 
   async #start(program: string): Promise<void> {
     const now = new Date();
-    const authority = await createAuthority({ commonName: 'storage team', now, days: 30 });
+    const ca = await createCa({ commonName: 'storage team', now, days: 30 });
     const subject = { commonName: HOST, dnsNames: [HOST], ipAddresses: [this.#address], usages: ['server'] } as const;
-    const { certificatePem, keyPem } = await issueCertificate({ ...subject, authority, now, days: 30 });
+    const { certificatePem, keyPem } = await issueCertificate({ ...subject, ca, now, days: 30 });
     const login = { accessKeyId: 'backups', secretAccessKey: randomBytes(16).toString('hex') };
-    for (const [key, text] of Object.entries(login)) await writeFile(join(this.#place, key), text, { mode: 0o600 });
-    await writeFile(join(this.#place, 'ca.crt'), authority.certificatePem);
+    for (const [key, text] of Object.entries(login)) await writeFile(join(this.#directory, key), text, { mode: 0o600 });
+    await writeFile(join(this.#directory, 'ca.crt'), ca.certificatePem);
     const object = (kind: string, name: string, of: string, content: object) => ({
       apiVersion: 'v1',
       kind,
@@ -80,10 +80,10 @@ export class Bucket {
     });
     const files = { ...login, 'tls.crt': certificatePem, 'tls.key': keyPem };
     await applyManifests(this.#cluster, [
-      object('Secret', LOGIN!, this.#beside, { stringData: login }),
-      object('ConfigMap', TRUST!, this.#beside, { data: { 'ca.crt': authority.certificatePem } }),
+      object('Secret', LOGIN!, this.#backupNamespace, { stringData: login }),
+      object('ConfigMap', TRUST!, this.#backupNamespace, { data: { 'ca.crt': ca.certificatePem } }),
       object('Secret', NAME, STORAGE_NAMESPACE, { stringData: files }),
-      object('Pod', NAME, STORAGE_NAMESPACE, { spec: serverPod(program, this.#place) }),
+      object('Pod', NAME, STORAGE_NAMESPACE, { spec: serverPod(program, this.#directory) }),
     ]);
     const ready = ['wait', `pod/${NAME}`, '-n', STORAGE_NAMESPACE, '--for=condition=Ready', '--timeout=120s'];
     await this.#cluster.kubectl(ready, { timeoutMs: 150_000 });
@@ -95,15 +95,21 @@ export class Bucket {
    */
   restore(path: string, ...args: readonly string[]) {
     const from = `https://${this.#address}:${PORT}/${BUCKET}/${path}`;
-    const access = ['--credentials', this.#place, '--ca', join(this.#place, 'ca.crt')];
-    return quorumInside(this.#cluster, this.#place, 'restore', ...args, '--from', from, ...access);
+    const access = ['--credentials', this.#directory, '--ca', join(this.#directory, 'ca.crt')];
+    return quorumInClusterNetwork(this.#cluster, this.#directory, 'restore', ...args, '--from', from, ...access);
   }
 
   async close(): Promise<void> {
     await removeServer(this.#cluster, '--wait=false');
-    const beside = [`secret/${LOGIN}`, `configmap/${TRUST}`, '-n', this.#beside, '--ignore-not-found'];
-    await this.#cluster.kubectl(['delete', ...beside]);
-    await rm(this.#place, { recursive: true, force: true });
+    const backupNamespace = [
+      `secret/${LOGIN}`,
+      `configmap/${TRUST}`,
+      '-n',
+      this.#backupNamespace,
+      '--ignore-not-found',
+    ];
+    await this.#cluster.kubectl(['delete', ...backupNamespace]);
+    await rm(this.#directory, { recursive: true, force: true });
   }
 }
 
@@ -125,7 +131,7 @@ async function startService(cluster: Cluster): Promise<string> {
   return (await cluster.kubectl(['get', 'service', NAME, '-n', STORAGE_NAMESPACE, '-o', path])).stdout;
 }
 
-function serverPod(program: string, place: string): PodSpec {
+function serverPod(program: string, directory: string): PodSpec {
   const fromLogin = (name: string, key: string) => ({ name, valueFrom: { secretKeyRef: { name: NAME, key } } });
   const tls = ['--cert', '/tls/tls.crt', '--key', '/tls/tls.key'];
   const folders = ['posix', '--sidecar', '/place/metadata', '/place/buckets'];
@@ -144,7 +150,7 @@ function serverPod(program: string, place: string): PodSpec {
     volumes: [
       programVolume(program),
       { name: 'tls', secret: { secretName: NAME } },
-      { name: 'place', hostPath: { path: place, type: 'Directory' } },
+      { name: 'place', hostPath: { path: directory, type: 'Directory' } },
     ],
   };
 }

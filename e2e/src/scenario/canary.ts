@@ -43,7 +43,7 @@ export async function searchPods(cluster: Cluster, namespace: string, secrets: r
       counts.logs += log.length > 0 ? 1 : 0;
       found.push(...searchBytes(`log of ${place}`, Buffer.from(log), secrets));
       const pids = containerID === undefined ? [] : processesOf(containerID.split('//')[1]!);
-      for (const pid of pids) found.push(...ofProcess(place, pid, secrets));
+      for (const pid of pids) found.push(...searchProcess(place, pid, secrets));
       counts.processes += pids.length;
       if (pids[0] === undefined) continue;
       for (const file of filesOf(pids[0])) {
@@ -58,7 +58,7 @@ export async function searchPods(cluster: Cluster, namespace: string, secrets: r
   return { found, ...counts };
 }
 
-function ofProcess(place: string, pid: string, secrets: readonly string[]): Found[] {
+function searchProcess(place: string, pid: string, secrets: readonly string[]): Found[] {
   return ['environ', 'cmdline'].flatMap((name) => {
     const content = contentOf(`/proc/${pid}/${name}`);
     return content === undefined ? [] : searchBytes(`${name} of ${place}`, content, secrets);
@@ -81,16 +81,16 @@ function filesOf(pid: string): string[] {
     const [mount, source] = line.split(' - ') as [string, string];
     const folder = mount.split(' ')[4]!;
     if (folder === '/' || kernel.test(source.split(' ')[0]!) || /^\/(proc|sys|dev)(\/|$)/.test(folder)) return [];
-    return below(`/proc/${pid}/root${folder}`);
+    return filesBelow(`/proc/${pid}/root${folder}`);
   });
 }
 
 /** Lists files recursively. Skips symlinks, whose targets are found under their own paths. */
-function below(path: string): string[] {
+function filesBelow(path: string): string[] {
   try {
-    const seen = lstatSync(path);
-    if (seen.isFile()) return [path];
-    return seen.isDirectory() ? readdirSync(path).flatMap((name) => below(join(path, name))) : [];
+    const stats = lstatSync(path);
+    if (stats.isFile()) return [path];
+    return stats.isDirectory() ? readdirSync(path).flatMap((name) => filesBelow(join(path, name))) : [];
   } catch {
     return []; // Deleted in the meantime.
   }

@@ -11,8 +11,8 @@ const names = (lines: string[]) => lines.map((line) => JSON.parse(line).name);
 
 test('omits the keys of a deleted TesseraNode, and nothing else', () => {
   const children = [key('here'), key('gone'), object('Service', 'gone', 'gone'), object('Secret', 'gone-tls', 'gone')];
-  const managers = [object('TesseraNode', 'here', '')];
-  expect(names(comparable(children, managers, 'demo'))).toEqual(['gone-tls', 'here-key', 'gone']);
+  const tesseras = [object('TesseraNode', 'here', '')];
+  expect(names(comparable(children, tesseras, 'demo'))).toEqual(['gone-tls', 'here-key', 'gone']);
 });
 
 test('treats networks as equal if only their names, keys and digests differ', () => {

@@ -54,8 +54,8 @@ export async function childrenOf(cluster: Cluster, consortium: string): Promise<
  * Normalizes child objects. Omits the keys of deleted TesseraNodes: they are kept to decrypt old payloads, so a new
  * network lacks them.
  */
-export function comparable(children: readonly Child[], managers: readonly Child[], consortium: string): string[] {
-  const present = new Set(managers.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+export function comparable(children: readonly Child[], tesseras: readonly Child[], consortium: string): string[] {
+  const present = new Set(tesseras.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   const outlived = ({ metadata: { namespace, labels } }: Child) =>
     labels?.[KEY_LABEL] !== undefined && !present.has(`${namespace}/${labels['app.kubernetes.io/instance']}`);
   const lines = children

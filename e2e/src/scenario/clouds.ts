@@ -2,7 +2,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
@@ -37,9 +37,9 @@ function newPair() {
  */
 export async function startClouds(cluster: Cluster, image: string, log: (line: string) => void) {
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'clouds', now, days: 30 });
+  const ca = await createCa({ commonName: 'clouds', now, days: 30 });
   const subject = { commonName: HOST, dnsNames: [HOST], usages: ['server'] } as const;
-  const { certificatePem, keyPem } = await issueCertificate({ ...subject, authority, now, days: 30 });
+  const { certificatePem, keyPem } = await issueCertificate({ ...subject, ca, now, days: 30 });
   const random = () => randomBytes(16).toString('hex');
   const logins = {
     aws: { accessKeyId: random(), secretAccessKey: random() },
@@ -70,7 +70,7 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
   await applyManifests(cluster, [namespace(CLOUDS_NAMESPACE)]);
   const files = { 'tls.crt': certificatePem, 'tls.key': keyPem, 'setup.json': JSON.stringify(setup) };
   await applyManifests(cluster, await server(image, files));
-  const tessera = await loadTessera(cluster, authority.certificatePem, log);
+  const tessera = await loadTessera(cluster, ca.certificatePem, log);
   const rollout = ['rollout', 'status', `deployment/${NAME}`, '-n', CLOUDS_NAMESPACE, '--timeout=180s'];
   await cluster.kubectl(rollout, { timeoutMs: 200_000 });
   const aws = {
@@ -106,7 +106,7 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
  * TesseraNode has no field for either.
  * @returns the image name
  */
-async function loadTessera(cluster: Cluster, authority: string, log: (line: string) => void): Promise<string> {
+async function loadTessera(cluster: Cluster, ca: string, log: (line: string) => void): Promise<string> {
   const [built] = await buildImages({ targets: ['fixture-tessera'], log });
   const { image: base, file: archive } = built as NonNullable<typeof built>;
   const engine = await findEngine();
@@ -116,7 +116,7 @@ async function loadTessera(cluster: Cluster, authority: string, log: (line: stri
   const name = `${IMAGES}/tessera-for-clouds:${randomBytes(8).toString('hex')}`;
   const variables = `NODE_EXTRA_CA_CERTS=/clouds-ca.crt AZURE_AUTHORITY_HOST=${addressOf('azure')}`;
   try {
-    await writeFile(join(context, 'ca.crt'), authority);
+    await writeFile(join(context, 'ca.crt'), ca);
     await writeFile(dockerfile, `FROM ${base}\nCOPY --chmod=0444 ca.crt /clouds-ca.crt\nENV ${variables}\n`);
     await engine.build({ context, dockerfile, image: name, args: {} });
     await engine.save(name, file);

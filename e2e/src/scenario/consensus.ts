@@ -26,7 +26,7 @@ export interface Call {
  * Sends a batch of calls to geth in the network namespace of a process.
  * @returns the results in the order of the calls
  */
-export async function askInside<T>(pid: number | string, port: number, calls: readonly Call[]): Promise<T[]> {
+export async function callGethInNetwork<T>(pid: number | string, port: number, calls: readonly Call[]): Promise<T[]> {
   if (calls.length === 0) return [];
   const asked = JSON.stringify(calls.map(({ method, params = [] }) => ({ method, params })));
   const program = [process.execPath, '--input-type=module', '-e', PROGRAM, String(port), asked];
@@ -39,18 +39,18 @@ export async function askInside<T>(pid: number | string, port: number, calls: re
  * Calls geth directly inside its pod's network namespace, independently of the gateway and the operator. Needs root on
  * the host, so local clusters only.
  */
-export async function askGeth<T>(
+export async function callGeth<T>(
   cluster: Cluster,
   namespace: string,
   pod: string,
   method: string,
   params: readonly unknown[] = [],
 ): Promise<T> {
-  return (await askGethAll<T>(cluster, namespace, pod, [{ method, params }]))[0]!;
+  return (await callGethBatch<T>(cluster, namespace, pod, [{ method, params }]))[0]!;
 }
 
 /** Like `callGeth`, for a batch of calls. */
-export async function askGethAll<T>(
+export async function callGethBatch<T>(
   cluster: Cluster,
   namespace: string,
   pod: string,
@@ -58,5 +58,5 @@ export async function askGethAll<T>(
 ): Promise<T[]> {
   const [pid] = await processesIn(cluster, namespace, pod, 'geth');
   if (pid === undefined) throw new Error(`geth of pod ${namespace}/${pod} does not run`);
-  return askInside<T>(pid, 8545, calls);
+  return callGethInNetwork<T>(pid, 8545, calls);
 }

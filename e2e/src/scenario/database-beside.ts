@@ -6,7 +6,7 @@ import { DATABASE_NAMESPACE, serverFiles, serverPod } from './payload-database.t
 
 const NAME = 'payloads';
 /** The label that CloudNativePG puts on each pod of a Cluster. */
-const OF_CLUSTER = { 'cnpg.io/cluster': NAME };
+const CLUSTER_LABELS = { 'cnpg.io/cluster': NAME };
 /** CloudNativePG's default database name and owner. */
 const OWNER = 'app';
 
@@ -17,11 +17,11 @@ export const CLUSTER_REF = { name: NAME } as const;
  * Starts a Postgres in an organization's namespace, on the given Kubernetes node, that imitates a CloudNativePG
  * Cluster: the pod label, the read-write Service, and the CA and password Secrets. CloudNativePG is not needed.
  */
-export async function startDatabaseBeside(cluster: Cluster, organization: string, machine: string): Promise<void> {
+export async function startClusterStandIn(cluster: Cluster, organization: string, kubeNode: string): Promise<void> {
   const namespace = organizationNamespace(organization);
   const password = randomBytes(16).toString('hex');
   const clients = await organizationCa(cluster, organization);
-  const { authority, files } = await serverFiles(`${NAME}-rw.${namespace}.svc`, { clients, password });
+  const { ca, files } = await serverFiles(`${NAME}-rw.${namespace}.svc`, { clients, password });
   const object = (apiVersion: string, kind: string, name: string, content: object) => ({
     apiVersion,
     kind,
@@ -29,18 +29,18 @@ export async function startDatabaseBeside(cluster: Cluster, organization: string
     ...content,
   });
   // Admission requires the client label on pods that the operator does not create.
-  const labels = { ...OF_CLUSTER, 'quorum-operator.io/client': 'true' };
-  const managers = [{ podSelector: { matchLabels: { 'quorum-operator.io/component': 'tessera' } } }];
+  const labels = { ...CLUSTER_LABELS, 'quorum-operator.io/client': 'true' };
+  const tesseraPods = [{ podSelector: { matchLabels: { 'quorum-operator.io/component': 'tessera' } } }];
   await applyManifests(cluster, [
     object('v1', 'Secret', NAME, { stringData: files }),
-    object('v1', 'Secret', `${NAME}-ca`, { stringData: { 'ca.crt': authority } }),
+    object('v1', 'Secret', `${NAME}-ca`, { stringData: { 'ca.crt': ca } }),
     object('v1', 'Secret', `${NAME}-app`, { stringData: { username: OWNER, password } }),
-    object('v1', 'Service', `${NAME}-rw`, { spec: { selector: OF_CLUSTER, ports: [{ port: 5432 }] } }),
+    object('v1', 'Service', `${NAME}-rw`, { spec: { selector: CLUSTER_LABELS, ports: [{ port: 5432 }] } }),
     object('networking.k8s.io/v1', 'NetworkPolicy', NAME, {
       spec: {
-        podSelector: { matchLabels: OF_CLUSTER },
+        podSelector: { matchLabels: CLUSTER_LABELS },
         policyTypes: ['Ingress', 'Egress'],
-        ingress: [{ from: managers, ports: [{ port: 5432 }] }],
+        ingress: [{ from: tesseraPods, ports: [{ port: 5432 }] }],
       },
     }),
     {
@@ -49,7 +49,7 @@ export async function startDatabaseBeside(cluster: Cluster, organization: string
       metadata: { name: `${NAME}-1`, namespace, labels },
       spec: {
         ...serverPod(await imageOfServer(cluster), OWNER),
-        nodeSelector: { 'kubernetes.io/hostname': machine },
+        nodeSelector: { 'kubernetes.io/hostname': kubeNode },
       },
     },
   ]);
@@ -62,7 +62,7 @@ async function imageOfServer(cluster: Cluster): Promise<string> {
   return (await cluster.kubectl(['get', 'deployments', '-n', DATABASE_NAMESPACE, '-o', path])).stdout;
 }
 
-export async function removeDatabaseBeside(cluster: Cluster, organization: string): Promise<void> {
+export async function removeClusterStandIn(cluster: Cluster, organization: string): Promise<void> {
   const objects = [
     `pod/${NAME}-1`,
     `service/${NAME}-rw`,

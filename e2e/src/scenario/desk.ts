@@ -18,29 +18,29 @@ const RELAY = join(REPOSITORY, 'examples', 'door-relay.yaml');
 const POD = ['pod/door-relay', '-n', CLIENT_NAMESPACE];
 
 /** Runs `kubectl quorum export` as in docs/export.md: from a workstation with a kubeconfig and a user's token. */
-export class Desk {
+export class ExportClient {
   /** Output directory of the export. */
   readonly folder: string;
-  readonly #place: string;
+  readonly #directory: string;
   readonly #cluster: Cluster;
   readonly #node: string;
   /** CLI options with the organization's namespace and the token file. */
   readonly organization: readonly string[];
 
-  private constructor(cluster: Cluster, place: string, node: string, organization: readonly string[]) {
+  private constructor(cluster: Cluster, directory: string, node: string, organization: readonly string[]) {
     this.#cluster = cluster;
-    this.#place = place;
-    this.folder = join(place, 'out');
+    this.#directory = directory;
+    this.folder = join(directory, 'out');
     this.#node = node;
     this.organization = organization;
   }
 
-  static async open(cluster: Cluster, { organization, token }: Issuer, node: string): Promise<Desk> {
+  static async open(cluster: Cluster, { organization, token }: Issuer, node: string): Promise<ExportClient> {
     const namespace = organizationNamespace(organization);
-    const place = await mkdtemp(join(tmpdir(), 'quorum-desk-'));
-    const tokenFile = join(place, 'token');
+    const directory = await mkdtemp(join(tmpdir(), 'quorum-desk-'));
+    const tokenFile = join(directory, 'token');
     await writeFile(tokenFile, `${await token('archivist', 'rpc://eth_* rpc://istanbul_*')}\n`, { mode: 0o600 });
-    return new Desk(cluster, place, node, ['-n', namespace, '--token-file', tokenFile]);
+    return new ExportClient(cluster, directory, node, ['-n', namespace, '--token-file', tokenFile]);
   }
 
   /**
@@ -74,16 +74,16 @@ export class Desk {
   }
 
   async close(): Promise<void> {
-    await rm(this.#place, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 }
 
 /** Starts the permanent relay pod of examples/door-relay.yaml. */
-export async function startRelay(cluster: Cluster, door: string): Promise<void> {
+export async function startRelay(cluster: Cluster, gateway: string): Promise<void> {
   const built = await buildImages({ targets: ['cli'], log: consoleOutput().line });
   await cluster.loadImages(built.map(({ image, file }) => ({ name: image, file })));
   const input = (await readFile(RELAY, 'utf8'))
-    .replace('alpha-signer.demo-alpha.svc', door)
+    .replace('alpha-signer.demo-alpha.svc', gateway)
     .replace(/quorum-operator\/cli:\S+/, built[0]!.image);
   await cluster.kubectl(['delete', ...POD, '--ignore-not-found']);
   await cluster.kubectl(['apply', '-f', '-'], { input });
@@ -96,7 +96,7 @@ export async function portForward(cluster: Cluster): Promise<{ port: number; sto
   const child = spawn(kubectl, [...targetFlags(cluster, '--context'), 'port-forward', ...POD, ':8443'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const said = new Promise<number>((resolve, reject) => {
+  const forwarded = new Promise<number>((resolve, reject) => {
     // Keep reading, because a full pipe would block kubectl.
     createInterface({ input: child.stdout }).on('line', (line) => {
       const [, port] = /^Forwarding from 127\.0\.0\.1:(\d+)/.exec(line) ?? [];
@@ -109,7 +109,7 @@ export async function portForward(cluster: Cluster): Promise<{ port: number; sto
     throw new Error('kubectl port-forward said nothing in 30 s');
   });
   try {
-    return { port: await Promise.race([said, late]), stop: () => void child.kill() };
+    return { port: await Promise.race([forwarded, late]), stop: () => void child.kill() };
   } catch (error) {
     child.kill();
     throw error;

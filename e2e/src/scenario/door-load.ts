@@ -1,21 +1,26 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { type ClientJob, jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
-import { CLIENT_NAMESPACE, doorUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
+import { CLIENT_NAMESPACE, gatewayUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
 import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import type { LoadReport } from '../../fixtures/client/load.ts';
 
 /** A client that sends requests to a gateway continuously until it is stopped. */
-export interface DoorLoad {
+export interface GatewayLoad {
   /** The client's counters so far, or undefined before its first report. */
   report(): Promise<LoadReport | undefined>;
   /** Updates the client's trust bundle to the organization's current CAs, as a platform's trust distribution would. */
-  follow(): Promise<void>;
+  refreshTrust(): Promise<void>;
   stop(): Promise<void>;
 }
 
 /** Starts the client in the client namespace, with a user's token. */
-export async function startDoorLoad(cluster: Cluster, images: Images, issuer: Issuer, node: string): Promise<DoorLoad> {
+export async function startGatewayLoad(
+  cluster: Cluster,
+  images: Images,
+  issuer: Issuer,
+  node: string,
+): Promise<GatewayLoad> {
   const token = await issuer.token('steady', USER_SCOPE);
   let trusted = await organizationCa(cluster, issuer.organization);
   const job = (): ClientJob => ({
@@ -24,7 +29,7 @@ export async function startDoorLoad(cluster: Cluster, images: Images, issuer: Is
     image: imageOf(images, 'fixture-client'),
     args: ['load'],
     env: {
-      URL: doorUrl(issuer.organization, node),
+      URL: gatewayUrl(issuer.organization, node),
       TOKEN_FILE: '/run/client/token',
       CA_FILE: '/run/client/ca.crt',
     },
@@ -40,7 +45,7 @@ export async function startDoorLoad(cluster: Cluster, images: Images, issuer: Is
       const [line] = jsonLines(stdout);
       return line !== undefined && 'kept' in line ? (line as unknown as LoadReport) : undefined;
     },
-    async follow() {
+    async refreshTrust() {
       const now = await organizationCa(cluster, issuer.organization);
       if (now === trusted) return;
       trusted = now;

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { Wallet } from 'ethers';
 import { PlainNode } from '../goquorum/plain-node.ts';
-import { askInside, type Call } from './consensus.ts';
+import { type Call, callGethInNetwork } from './consensus.ts';
 import { OUTSIDE, type Outside } from './outside.ts';
 
 export interface NetworkShape {
@@ -50,7 +50,7 @@ export class ExistingNetwork {
   }
 
   ask<T>(calls: readonly Call[], node: PlainNode = this.member): Promise<T[]> {
-    return askInside<T>(this.#outside.pid, node.httpPort, calls);
+    return callGethInNetwork<T>(this.#outside.pid, node.httpPort, calls);
   }
 
   /** The member's latest block number, or -1 while it does not respond. */

@@ -4,13 +4,13 @@
  */
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
-import type { Watchers } from './watchers.ts';
+import type { NodeAgents } from './watchers.ts';
 
 const NAMESPACE = 'intrusion-detection';
 const LABELS = { 'app.kubernetes.io/name': 'aide' };
 const METADATA = { name: 'aide', namespace: NAMESPACE };
 
-export const SENSORS: Watchers = {
+export const SENSORS: NodeAgents = {
   namespace: NAMESPACE,
   daemonSet: METADATA.name,
   selector: 'app.kubernetes.io/name=aide',
@@ -18,7 +18,7 @@ export const SENSORS: Watchers = {
 
 /** Watched host directories. The nodes of a local cluster share /etc, but each has its own kubelet certificates. */
 const WATCHED = ['/etc', '/var/lib/kubelet/pki'];
-const seenAt = (folder: string) => `/host${folder}`;
+const mountPathOf = (folder: string) => `/host${folder}`;
 
 /** No hashes, because nine sensors share two cores. A modification cannot hide its ctime (c). */
 const CONFIG = `
@@ -29,13 +29,13 @@ report_quiet=yes
 report_level=list_entries
 report_url=stdout
 WATCHED=ftype+p+u+g+l+n+s+i+m+c
-${WATCHED.map((folder) => `${seenAt(folder)} WATCHED`).join('\n')}
+${WATCHED.map((folder) => `${mountPathOf(folder)} WATCHED`).join('\n')}
 `;
 
 /**
  * Scans every 30 s and logs each change once. AIDE's exit codes up to 7 describe findings, and higher ones are errors.
  */
-const LOOK = `
+const SCAN_SCRIPT = `
 aide="aide --config=/etc/aide/aide.conf"
 [ -e /state/seen ] || { $aide --init && mv /state/now /state/seen; } || exit 1
 while sleep 30; do
@@ -49,7 +49,7 @@ export async function startSensors(cluster: Cluster, image: string): Promise<voi
   const container = {
     name: 'aide',
     image,
-    command: ['/bin/sh', '-c', LOOK],
+    command: ['/bin/sh', '-c', SCAN_SCRIPT],
     resources: { requests: { cpu: '10m', memory: '16Mi' }, limits: { memory: '128Mi' } },
     securityContext: {
       runAsUser: 0,
@@ -62,7 +62,7 @@ export async function startSensors(cluster: Cluster, image: string): Promise<voi
     volumeMounts: [
       { name: 'config', mountPath: '/etc/aide' },
       { name: 'state', mountPath: '/state' },
-      ...WATCHED.map((path, at) => ({ name: `watched-${at}`, mountPath: seenAt(path), readOnly: true })),
+      ...WATCHED.map((path, at) => ({ name: `watched-${at}`, mountPath: mountPathOf(path), readOnly: true })),
     ],
   };
   const spec = {

@@ -46,25 +46,25 @@ export async function findKeys(
   const forms = formsOf(keys);
   const raw = keys.map((key) => Buffer.from(key, 'base64'));
   const found: string[] = [];
-  const look = (where: string, content: string | Buffer) => {
+  const search = (where: string, content: string | Buffer) => {
     const bytes = Buffer.isBuffer(content) ? content : Buffer.from(content);
     if ([...raw, ...forms].some((form) => bytes.includes(form))) found.push(where);
   };
-  const lookInFilled = (where: string, content: string | Buffer) => {
+  const searchNonEmpty = (where: string, content: string | Buffer) => {
     if (content.length === 0) throw new Error(`nothing to search in: ${where}`);
-    look(where, content);
+    search(where, content);
   };
-  for (const [where, text] of Object.entries(more)) lookInFilled(where, text);
+  for (const [where, text] of Object.entries(more)) searchNonEmpty(where, text);
   for (const { kind, metadata, data, ...rest } of await objects(cluster)) {
     const where = `${kind} ${metadata.namespace ?? ''}/${metadata.name}`;
-    look(where, JSON.stringify({ metadata, data, ...rest }));
+    search(where, JSON.stringify({ metadata, data, ...rest }));
     if (kind !== 'Secret') continue;
-    for (const [key, value] of Object.entries(data ?? {})) look(`${where}, ${key}`, Buffer.from(value, 'base64'));
+    for (const [key, value] of Object.entries(data ?? {})) search(`${where}, ${key}`, Buffer.from(value, 'base64'));
   }
-  for (const namespace of namespaces) lookInFilled(`logs of ${namespace}`, await logs(cluster, namespace));
-  lookInFilled('audit log of the API server', readFileSync(cluster.auditLog as string));
+  for (const namespace of namespaces) searchNonEmpty(`logs of ${namespace}`, await logs(cluster, namespace));
+  searchNonEmpty('audit log of the API server', readFileSync(cluster.auditLog as string));
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-    for (const file of ['cmdline', 'environ']) look(`/proc/${pid}/${file}`, readProcess(pid, file));
+    for (const file of ['cmdline', 'environ']) search(`/proc/${pid}/${file}`, readProcess(pid, file));
   }
   return [...found, ...inVolumes(cluster, forms)];
 }

@@ -5,7 +5,7 @@ import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { askGeth } from './consensus.ts';
+import { callGeth } from './consensus.ts';
 import { getPod, isReplaced, killPod } from './kill-pod.ts';
 import { longestGapBetween } from './roll-out.ts';
 
@@ -23,7 +23,7 @@ export interface KillResult {
 }
 
 /** A pod may return within one round timeout, during which no block is mined. The kill is then repeated. */
-const MOST_KILLS = 4;
+const MAX_KILLS = 4;
 
 async function loadRuns(cluster: Cluster): Promise<boolean> {
   const pods = ['get', 'pods', '-n', CLIENT_NAMESPACE, '-l', 'job-name=send-steady', '-o'];
@@ -43,7 +43,7 @@ export async function killValidatorUnderLoad(
   const namespace = organizationNamespace(organization);
   const name = `${organization}-validator-0`;
   const blockNumber = async () =>
-    Number(await askGeth<string>(cluster, 'demo-alpha', 'alpha-validator-0', 'eth_blockNumber'));
+    Number(await callGeth<string>(cluster, 'demo-alpha', 'alpha-validator-0', 'eth_blockNumber'));
   const count = 60;
   const load = sendTransactions(cluster, images, issuer, [
     { user: 'steady', node: 'alpha-member', count, everyMs: 1000, timeoutSeconds: 300 },
@@ -55,7 +55,7 @@ export async function killValidatorUnderLoad(
   let blocksWhileDown = 0;
   let last = 0;
   let seconds = 0;
-  for (let kills = 0; podCameBack && blocksWhileDown === 0 && kills < MOST_KILLS; kills++) {
+  for (let kills = 0; podCameBack && blocksWhileDown === 0 && kills < MAX_KILLS; kills++) {
     const before = await getPod(cluster, namespace, name);
     await killPod(cluster, namespace, name);
     last = await blockNumber();

@@ -9,7 +9,7 @@ import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 export const PROGRAM = join(REPOSITORY, 'cli', 'src', 'main.ts');
 
 /** Runs `kubectl quorum` in a local cluster's network namespace, where gateway addresses are reachable. */
-export async function quorumInside(cluster: Cluster, directory: string, ...args: string[]) {
+export async function quorumInClusterNetwork(cluster: Cluster, directory: string, ...args: string[]) {
   const status = await localStatus(cluster.name);
   if (status.kind !== 'running') throw new Error(`${cluster.name} does not run`);
   const kubeconfig = join(directory, 'kubeconfig');
@@ -20,7 +20,7 @@ export async function quorumInside(cluster: Cluster, directory: string, ...args:
 }
 
 /** Runs `kubectl quorum` without a cluster, in the network namespace of a process. */
-export function quorumBeside(pid: number, ...args: string[]) {
+export function quorumInProcessNetwork(pid: number, ...args: string[]) {
   return runQuorum('nsenter', ['--target', `${pid}`, '--net', '--', process.execPath, PROGRAM, ...args]);
 }
 

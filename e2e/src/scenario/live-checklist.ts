@@ -2,7 +2,7 @@ import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /** Expected verdict of a row in the checklist report. */
-export interface Wanted {
+export interface ExpectedRow {
   readonly id: string;
   /** Name of the object. If absent, all rows of the control must match. */
   readonly name?: string;
@@ -48,7 +48,7 @@ const PROMISED_SECONDS = 60;
  * the report does not count.
  * @param since Unix time of the fault, in milliseconds
  */
-export function late(report: ChecklistReport | undefined, wanted: readonly Wanted[], since: number): string[] {
+export function lateRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[], since: number): string[] {
   return wanted.flatMap(({ id, name, verdict, reason }) =>
     (report?.controls.find((control) => control.id === id)?.scopes ?? [])
       .filter((scope) => name === undefined || scope.name === name)
@@ -60,7 +60,7 @@ export function late(report: ChecklistReport | undefined, wanted: readonly Wante
 }
 
 /** Describes the expectations that the report does not meet. Empty if it meets all. */
-export function unmet(report: ChecklistReport | undefined, wanted: readonly Wanted[]): string[] {
+export function unmetRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[]): string[] {
   if (report === undefined) return ['there is no report'];
   return wanted.flatMap(({ id, name, verdict, reason }) => {
     const scopes = report.controls.find((control) => control.id === id)?.scopes ?? [];

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { furtherNodes, layout } from '@quorum-operator/tools/cluster/local/layout.ts';
+import { additionalNodes, layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
-import type { Watchers } from './watchers.ts';
+import type { NodeAgents } from './watchers.ts';
 
 const EXAMPLE = join(REPOSITORY, 'examples', 'log-collector.yaml');
 const OFFICIAL = /otel\/opentelemetry-collector-contrib:\S+/;
 
-export const COLLECTORS: Watchers = {
+export const COLLECTORS: NodeAgents = {
   namespace: 'quorum-logs',
   daemonSet: 'log-collector',
   selector: 'app.kubernetes.io/name=opentelemetry-collector',
@@ -23,9 +23,9 @@ export async function startCollectors(cluster: Cluster, image: string): Promise<
 }
 
 /** Paths of the collectors' output files on the nodes of a local cluster. */
-export function collectedFiles(cluster: string, machines: number): string[] {
+export function collectedFiles(cluster: string, kubeNodeCount: number): string[] {
   const first = layout(cluster);
-  return [first, ...furtherNodes(first, machines - 1)].map(({ node, varLog }) =>
+  return [first, ...additionalNodes(first, kubeNodeCount - 1)].map(({ node, varLog }) =>
     join(varLog, 'quorum-logs', `${node}.json`),
   );
 }

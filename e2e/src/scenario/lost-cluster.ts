@@ -24,7 +24,7 @@ export const ADOPTED = { claimName: 'old-chain', path: 'data' };
  * Starts a second local cluster with only the chart, replacing any left by an earlier run. Copies passwords and login
  * keys from the first, because users and identity providers outlive a cluster.
  */
-export async function openAnother(before: Cluster, name: string, images: Images, parts: Parts): Promise<Cluster> {
+export async function openSecondCluster(before: Cluster, name: string, images: Images, parts: Parts): Promise<Cluster> {
   const { stdout } = await before.kubectl(['get', 'secrets', '-n', CLIENT_NAMESPACE, '-o', 'json']);
   const { items } = JSON.parse(stdout) as { items: { metadata: { name: string }; data: object }[] };
   const outside = items.filter(({ metadata }) => /^(login|passwords)-/.test(metadata.name));
@@ -49,7 +49,7 @@ export async function openAnother(before: Cluster, name: string, images: Images,
  * Follows examples/old-chain.yaml: copies a geth data directory to a volume in alpha's namespace, which must not be
  * labelled yet.
  */
-export async function bringChain(cluster: Cluster, images: Images, folder: string): Promise<void> {
+export async function importChainData(cluster: Cluster, images: Images, folder: string): Promise<void> {
   await cluster.kubectl(['wait', 'serviceaccount/default', '-n', NAMESPACE, '--for=create', '--timeout=60s']);
   const input = (await readFile(OLD_CHAIN, 'utf8')).replaceAll('QUORUM_IMAGE', imageOf(images, 'fixture-goquorum'));
   await cluster.kubectl(['apply', '-f', '-'], { input });

@@ -23,8 +23,8 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
   await cluster.kubectl(['delete', 'namespace', namespace, '--wait=false']);
   if (validator !== undefined) {
     // Force the removal, so that the validator stays in the set and can return.
-    const word = 'quorum-operator.io/confirm-removal=force';
-    await cluster.kubectl(['annotate', 'quorumnode', validator, '-n', namespace, word]);
+    const annotation = 'quorum-operator.io/confirm-removal=force';
+    await cluster.kubectl(['annotate', 'quorumnode', validator, '-n', namespace, annotation]);
   }
   const again = async () => !['', before].includes(await uid());
   await until(again, { timeoutMs: 300_000, everyMs: 1_000, what: `another namespace ${namespace}` });
@@ -62,7 +62,7 @@ export async function applyRestored(
   await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ ...list, items }) });
 }
 
-interface Known {
+interface ResourceIdentity {
   kind: string;
   metadata: { name: string };
   status?: {
@@ -78,14 +78,16 @@ interface Known {
 export async function identityOf(cluster: Cluster, organization: string) {
   const kinds = 'quorumnodes,tesseranodes,hsmsigners';
   const { stdout } = await cluster.kubectl(['get', kinds, '-n', organizationNamespace(organization), '-o', 'json']);
-  const members = (JSON.parse(stdout) as { items: Known[] }).items.map(({ kind, metadata: { name }, status = {} }) => {
-    const { address, enode, genesisHash, publicKeys, accounts } = status;
-    const known = address ?? publicKeys?.[0] ?? accounts?.[0]?.address;
-    if (known === undefined) throw new Error(`${kind} ${name} is not known by anything yet`);
-    const id = /^enode:..([0-9a-f]+)@/.exec(enode ?? '')?.[1];
-    return [name, { address, id, genesisHash, publicKeys, accounts: accounts?.map((one) => one.address) }] as const;
-  });
-  return { members: Object.fromEntries(members), authority: await organizationCa(cluster, organization) };
+  const members = (JSON.parse(stdout) as { items: ResourceIdentity[] }).items.map(
+    ({ kind, metadata: { name }, status = {} }) => {
+      const { address, enode, genesisHash, publicKeys, accounts } = status;
+      const known = address ?? publicKeys?.[0] ?? accounts?.[0]?.address;
+      if (known === undefined) throw new Error(`${kind} ${name} is not known by anything yet`);
+      const id = /^enode:..([0-9a-f]+)@/.exec(enode ?? '')?.[1];
+      return [name, { address, id, genesisHash, publicKeys, accounts: accounts?.map((one) => one.address) }] as const;
+    },
+  );
+  return { members: Object.fromEntries(members), ca: await organizationCa(cluster, organization) };
 }
 
 /**

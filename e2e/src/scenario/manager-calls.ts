@@ -19,7 +19,7 @@ export interface Caller {
 }
 
 /** Builds a Job that calls Tessera with the certificates in `files`. */
-export function callsAs(
+export function handshakeJob(
   images: Images,
   { instance, component, organization }: Caller,
   cases: readonly HandshakeCase[],
@@ -43,7 +43,7 @@ export function callsAs(
 }
 
 /** Name of the Secret with a node's client certificate for Tessera. */
-export async function shownToManager(cluster: Cluster, node: string, namespace: string): Promise<string> {
+export async function tesseraClientSecret(cluster: Cluster, node: string, namespace: string): Promise<string> {
   const path = '{.spec.volumes[?(@.name=="ptm-tls")].secret.secretName}';
   return (await cluster.kubectl(['get', 'pod', `${node}-0`, '-n', namespace, '-o', `jsonpath=${path}`])).stdout;
 }
@@ -64,15 +64,15 @@ export async function upchecksDuring(
   cluster: Cluster,
   images: Images,
   { node, organization, url }: { readonly node: string; readonly organization: string; readonly url: string },
-  happening: () => Promise<void>,
+  action: () => Promise<void>,
 ): Promise<(number | string)[]> {
   const namespace = organizationNamespace(organization);
-  const own = await secretTexts(cluster, await shownToManager(cluster, node, namespace), namespace);
+  const own = await secretTexts(cluster, await tesseraClientSecret(cluster, node, namespace), namespace);
   const files = { 'own.crt': own('tls.crt'), 'own.key': own('tls.key'), 'authorities.crt': own('ca.crt') };
   const caller: Caller = { instance: node, component: 'node', organization };
-  const calls = callsAs(images, caller, [{ name: 'upcheck', url, certificate: 'own' }], files);
+  const calls = handshakeJob(images, caller, [{ name: 'upcheck', url, certificate: 'own' }], files);
   const job: ClientJob = { ...calls, name: 'upchecks', env: { ...calls.env, EVERY_MS: '500' } };
-  const answers = async () => {
+  const results = async () => {
     const args = ['logs', `job/${job.name}`, '-n', job.namespace];
     const { stdout } = await cluster.kubectl(args, { allowFailure: true });
     return jsonLines(stdout).map(({ status, error }) => (status ?? error) as number | string);
@@ -81,10 +81,10 @@ export async function upchecksDuring(
   const emergency = await declareEmergency(cluster, 'calls from a pod with borrowed labels');
   try {
     await applyManifests(cluster, jobManifests(job), BREAK_GLASS);
-    for (const until = Date.now() + 60_000; !(await answers()).includes(200); await sleep(1_000))
-      if (Date.now() > until) throw new Error(`${url} does not answer: ${(await answers()).join(', ')}`);
-    await happening();
-    return await answers();
+    for (const until = Date.now() + 60_000; !(await results()).includes(200); await sleep(1_000))
+      if (Date.now() > until) throw new Error(`${url} does not answer: ${(await results()).join(', ')}`);
+    await action();
+    return await results();
   } finally {
     await removeJobs(cluster, [job]);
     await endEmergency(cluster, emergency);

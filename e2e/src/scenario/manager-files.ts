@@ -1,6 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from './break-glass.ts';
-import type { Manager } from './managers.ts';
+import type { TesseraRef } from './managers.ts';
 
 const CONFIG = '/run/tessera-keys/config.json';
 /** Prints Tessera's mounted files, and the arguments and environments of all processes that it can read. */
@@ -12,7 +12,7 @@ const SCRIPT = `cat ${CONFIG} && echo && cat /config/* /tls/* /run/tessera-keys/
  */
 export async function readByTessera(
   cluster: Cluster,
-  { name, namespace }: Manager,
+  { name, namespace }: TesseraRef,
 ): Promise<{ readonly password: string; readonly all: string }> {
   const emergency = await declareEmergency(cluster, 'inspect the files that Tessera reads');
   try {

@@ -13,7 +13,7 @@ export const ALPHA_NAME = 'alpha-payloads';
 export const BRAVO_NAME = 'bravo-payloads';
 
 /** A TesseraNode with sealed keys, an external Postgres, a JDBC driver image and two pods. */
-export const alphaManager = (driver: string) => ({
+export const alphaTesseraNode = (driver: string) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
   metadata: { name: ALPHA_NAME, namespace: ALPHA },
@@ -29,7 +29,11 @@ export const alphaManager = (driver: string) => ({
 });
 
 /** A TesseraNode with a key in Vault (sealed if there is no Vault), password authentication to Postgres and one pod. */
-export const bravoManager = (driver: string, vault: Vault | undefined, namespace: typeof BRAVO | typeof SEGMENT) => ({
+export const bravoTesseraNode = (
+  driver: string,
+  vault: Vault | undefined,
+  namespace: typeof BRAVO | typeof SEGMENT,
+) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
   metadata: { name: BRAVO_NAME, namespace },
@@ -80,24 +84,24 @@ export const thirdMember = () => {
 };
 
 /** Name and namespace of a TesseraNode. */
-export interface Manager {
+export interface TesseraRef {
   readonly name: string;
   readonly namespace: string;
 }
 
-export async function statusOf(cluster: Cluster, { name, namespace }: Manager): Promise<TesseraNodeStatus> {
+export async function statusOf(cluster: Cluster, { name, namespace }: TesseraRef): Promise<TesseraNodeStatus> {
   const { stdout } = await cluster.kubectl(['get', 'tesseranode', name, '-n', namespace, '-o', 'json']);
   return JSON.parse(stdout).status ?? {};
 }
 
 /** Formats a condition as one line, such as `False DatabaseUnreachable: …`. */
-export async function conditionOf(cluster: Cluster, manager: Manager, type: string): Promise<string> {
-  const condition = (await statusOf(cluster, manager)).conditions?.find((one) => one.type === type);
+export async function conditionOf(cluster: Cluster, tessera: TesseraRef, type: string): Promise<string> {
+  const condition = (await statusOf(cluster, tessera)).conditions?.find((one) => one.type === type);
   return condition ? `${condition.status} ${condition.reason}: ${condition.message}` : 'not reported';
 }
 
 /** The messages of the TesseraNode's restart events since a Unix time in milliseconds, one per line. */
-export async function restartsOf(cluster: Cluster, { name, namespace }: Manager, since: number): Promise<string> {
+export async function restartsOf(cluster: Cluster, { name, namespace }: TesseraRef, since: number): Promise<string> {
   const { stdout } = await cluster.kubectl(['get', 'events.v1.events.k8s.io', '-n', namespace, '-o', 'json']);
   const { items } = JSON.parse(stdout) as {
     items: { note: string; eventTime: string; series?: { lastObservedTime: string }; regarding: { name: string } }[];
@@ -112,13 +116,13 @@ export async function restartsOf(cluster: Cluster, { name, namespace }: Manager,
 /** Creation and Ready times of the TesseraNode's first pod, in Unix milliseconds with a resolution of one second. */
 export async function startOf(
   cluster: Cluster,
-  { name, namespace }: Manager,
-): Promise<{ readonly made: number; readonly ready: number }> {
+  { name, namespace }: TesseraRef,
+): Promise<{ readonly created: number; readonly ready: number }> {
   const { stdout } = await cluster.kubectl(['get', 'pod', `${name}-0`, '-n', namespace, '-o', 'json']);
   const { metadata, status } = JSON.parse(stdout) as {
     metadata: { creationTimestamp: string };
     status: { conditions: { type: string; lastTransitionTime: string }[] };
   };
   const ready = status.conditions.find(({ type }) => type === 'Ready');
-  return { made: Date.parse(metadata.creationTimestamp), ready: Date.parse(ready?.lastTransitionTime ?? '') };
+  return { created: Date.parse(metadata.creationTimestamp), ready: Date.parse(ready?.lastTransitionTime ?? '') };
 }

@@ -4,23 +4,29 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import type { LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { bringKey, namespaceOf, type SmallNetwork } from './small-network.ts';
+import { importNodeKey, namespaceOf, type SmallNetwork } from './small-network.ts';
 
 /** Turns a host node's data directory into a volume and its key into a Secret, as in docs/import.md. */
-export async function bringData(
+export async function importNodeData(
   cluster: Cluster,
-  of: SmallNetwork,
+  network: SmallNetwork,
   name: string,
   { folder }: LocalNode,
 ): Promise<void> {
-  await bringKey(cluster, of, name, readFileSync(`${folder}/nodekey`, 'utf8'));
-  await bringVolume(cluster, of, { volume: `${of.name}-${name}`, claimName: `old-${name}` }, folder, dirname(folder));
+  await importNodeKey(cluster, network, name, readFileSync(`${folder}/nodekey`, 'utf8'));
+  await createHostVolume(
+    cluster,
+    network,
+    { volume: `${network.name}-${name}`, claimName: `old-${name}` },
+    folder,
+    dirname(folder),
+  );
 }
 
 /** Creates a PV and PVC for the host directory `root`, which is the data directory or contains it. */
-export async function bringVolume(
+export async function createHostVolume(
   cluster: Cluster,
-  of: SmallNetwork,
+  network: SmallNetwork,
   { volume, claimName }: { readonly volume: string; readonly claimName: string },
   dataDirectory: string,
   root: string = dataDirectory,
@@ -37,13 +43,13 @@ export async function bringVolume(
         capacity: { storage: '1Gi' },
         hostPath: { path: root },
         persistentVolumeReclaimPolicy: 'Retain',
-        claimRef: { namespace: namespaceOf(of), name: claimName },
+        claimRef: { namespace: namespaceOf(network), name: claimName },
       },
     },
     {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata: { name: claimName, namespace: namespaceOf(of) },
+      metadata: { name: claimName, namespace: namespaceOf(network) },
       spec: { ...size, volumeName: volume, resources: { requests: { storage: '1Gi' } } },
     },
   ]);

@@ -17,10 +17,10 @@ export async function onlyExample(cluster: Cluster): Promise<Map<string, Issuer>
  * Removes all networks except the named one, with their keys and data. Deletes each Consortium before its namespaces,
  * so that its validators are not voted out one by one.
  */
-export async function removeNetworks(cluster: Cluster, butFor?: string): Promise<void> {
+export async function removeNetworks(cluster: Cluster, except?: string): Promise<void> {
   const consortiums = await names(cluster, 'consortiums', '{.items[*].metadata.name}');
   const held = await names(cluster, 'namespaces', '{.items[*].metadata.labels.quorum-operator\\.io/consortium}');
-  for (const name of new Set([...consortiums, ...held].filter((other) => other !== butFor))) {
+  for (const name of new Set([...consortiums, ...held].filter((other) => other !== except))) {
     await cluster.kubectl(['delete', 'consortium', name, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
       timeoutMs: 150_000,
     });

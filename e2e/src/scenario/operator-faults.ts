@@ -10,11 +10,11 @@ export async function killOperator(cluster: Cluster): Promise<void> {
 }
 
 /** Kills all operator pods and returns the seconds until a new process holds the leader Lease. */
-export async function killOperatorUntilLed(cluster: Cluster): Promise<number> {
+export async function killOperatorUntilNewLeader(cluster: Cluster): Promise<number> {
   const before = await leader(cluster);
   const killed = performance.now();
   await killOperator(cluster);
-  return anotherLeads(cluster, before, killed);
+  return waitForNewLeader(cluster, before, killed);
 }
 
 /**
@@ -34,7 +34,7 @@ export async function cutOffOperator(cluster: Cluster, seconds: number): Promise
       run('nsenter', ['--net', '--target', `${pid}`, '--', 'sh', '-ec', commands, address, `${seconds}`]),
     ),
   );
-  return anotherLeads(cluster, before, performance.now());
+  return waitForNewLeader(cluster, before, performance.now());
 }
 
 /**
@@ -49,7 +49,7 @@ export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   const frozen = identify(pid);
   signal(pid, 'SIGSTOP');
   try {
-    await anotherLeads(cluster, before, performance.now());
+    await waitForNewLeader(cluster, before, performance.now());
   } finally {
     signal(pid, 'SIGCONT');
   }
@@ -72,7 +72,7 @@ export async function stopOperator(cluster: Cluster): Promise<() => Promise<void
   await until(ended, { timeoutMs: 120_000, everyMs: 500, what: 'the operator to end' });
   return async () => {
     await cluster.kubectl(['scale', ...deployment, `--replicas=${replicas}`]);
-    await anotherLeads(cluster, before, performance.now());
+    await waitForNewLeader(cluster, before, performance.now());
   };
 }
 
@@ -97,7 +97,7 @@ async function leader(cluster: Cluster): Promise<string> {
 }
 
 /** Waits for a leader other than `before`, and returns the seconds since `since`. */
-async function anotherLeads(cluster: Cluster, before: string, since: number): Promise<number> {
+async function waitForNewLeader(cluster: Cluster, before: string, since: number): Promise<number> {
   await until(async () => !['', before].includes(await leader(cluster)), {
     timeoutMs: 180_000,
     everyMs: 500,

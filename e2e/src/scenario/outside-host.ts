@@ -9,7 +9,7 @@ import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { ClientTls } from './outside.ts';
 
-interface Wish {
+interface ProbeRequest {
   id: number;
   from: string;
   host: string;
@@ -20,7 +20,7 @@ interface Wish {
 
 const print = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`);
 
-function reach({ id, from, host, port, timeoutMs }: Wish): void {
+function reach({ id, from, host, port, timeoutMs }: ProbeRequest): void {
   const socket = connect({ host, port, localAddress: from });
   const end = (answer: object) => {
     clearTimeout(timer);
@@ -33,7 +33,7 @@ function reach({ id, from, host, port, timeoutMs }: Wish): void {
   socket.once('error', ({ code }: NodeJS.ErrnoException) => end({ connected: false, error: code }));
 }
 
-function ask({ id, from, host, port, timeoutMs }: Wish, { name, ...certificates }: ClientTls): void {
+function upcheck({ id, from, host, port, timeoutMs }: ProbeRequest, { name, ...certificates }: ClientTls): void {
   const headers = { host: `${name}:${port}` };
   const to = { host, port, path: '/upcheck', localAddress: from, servername: name, headers, ...certificates };
   const call = get({ ...to, agent: false }, (response) => {
@@ -59,8 +59,8 @@ await Promise.all(listening);
 print({ listening: true });
 createInterface({ input: process.stdin })
   .on('line', (line) => {
-    const wish = JSON.parse(line) as Wish;
-    if (wish.tls) ask(wish, wish.tls);
-    else reach(wish);
+    const request = JSON.parse(line) as ProbeRequest;
+    if (request.tls) upcheck(request, request.tls);
+    else reach(request);
   })
   .on('close', () => process.exit(0));

@@ -14,7 +14,7 @@ export const OUTSIDE = {
   /** The remote member's address range. */
   memberRange: '192.0.2.8/29',
   /** An unrelated host. */
-  anybody: '192.0.2.100',
+  unrelated: '192.0.2.100',
 } as const;
 
 export interface Reached {
@@ -32,7 +32,7 @@ export interface ClientTls {
 }
 
 /** The response's status code, or an error: `timeout`, or a system or OpenSSL error code. */
-export type Answered = { readonly status: number } | { readonly error: string };
+export type UpcheckResult = { readonly status: number } | { readonly error: string };
 
 /** A network outside a local cluster, whose hosts are neither pods nor Kubernetes nodes. */
 export interface Outside {
@@ -41,7 +41,7 @@ export interface Outside {
   /** Opens a TCP connection from one of the network's addresses. */
   reach(from: string, host: string, port: number, timeoutMs?: number): Promise<Reached>;
   /** Requests `/upcheck` over TLS from one of the network's addresses. */
-  ask(from: string, host: string, port: number, tls: ClientTls): Promise<Answered>;
+  upcheck(from: string, host: string, port: number, tls: ClientTls): Promise<UpcheckResult>;
   close(): Promise<void>;
 }
 
@@ -83,7 +83,7 @@ async function connectNetworks(cluster: number, host: number): Promise<void> {
   await ip(host, [
     'link set lo up',
     `addr add ${OUTSIDE.member}/24 dev world0`,
-    `addr add ${OUTSIDE.anybody}/24 dev world0`,
+    `addr add ${OUTSIDE.unrelated}/24 dev world0`,
     'link set world0 up',
     `route add default via ${GATEWAY}`,
   ]);
@@ -97,16 +97,16 @@ function outside(child: ChildProcess, lines: ReturnType<typeof createInterface>)
     waiting.get(id)?.(answer);
     waiting.delete(id);
   });
-  const tell = (wish: object) =>
+  const send = (request: object) =>
     new Promise<unknown>((resolve) => {
       const id = ++last;
       waiting.set(id, resolve);
-      child.stdin!.write(`${JSON.stringify({ id, ...wish })}\n`);
+      child.stdin!.write(`${JSON.stringify({ id, ...request })}\n`);
     });
   return {
     pid: child.pid!,
-    reach: (from, host, port, timeoutMs = 4_000) => tell({ from, host, port, timeoutMs }) as Promise<Reached>,
-    ask: (from, host, port, tls) => tell({ from, host, port, timeoutMs: 4_000, tls }) as Promise<Answered>,
+    reach: (from, host, port, timeoutMs = 4_000) => send({ from, host, port, timeoutMs }) as Promise<Reached>,
+    upcheck: (from, host, port, tls) => send({ from, host, port, timeoutMs: 4_000, tls }) as Promise<UpcheckResult>,
     async close() {
       const ended = once(child, 'exit');
       child.stdin!.end();

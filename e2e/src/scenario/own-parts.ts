@@ -4,7 +4,12 @@ import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, EXAMPLE, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
-import { applyExample, organizationCa, organizationNamespace, usersOf } from '@quorum-operator/tools/demo/network.ts';
+import {
+  applyExample,
+  jwksConfigMap,
+  organizationCa,
+  organizationNamespace,
+} from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
@@ -41,7 +46,7 @@ interface Manifest {
  * Bravo's external services: a remote HSM with its keys, and a Postgres server. The signer logs in to Postgres by
  * certificate, and Tessera by password.
  */
-export class OwnParts {
+export class ExternalServices {
   readonly #cluster: Cluster;
   readonly #images: Images;
   readonly #hsm: RemoteTokens;
@@ -59,26 +64,26 @@ export class OwnParts {
   }
 
   /** Starts the services and applies a network that uses them. Also returns bravo's token issuer. */
-  static async start(cluster: Cluster, images: Images): Promise<{ parts: OwnParts; issuer: Issuer }> {
+  static async start(cluster: Cluster, images: Images): Promise<{ parts: ExternalServices; issuer: Issuer }> {
     const hsm = await remoteHsmImage();
     const built = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
     const driver = built[0]!;
     await cluster.loadImages([hsm, { name: driver.image, file: driver.file }]);
-    const parts = new OwnParts(cluster, images, await makeRemoteTokens());
+    const parts = new ExternalServices(cluster, images, await makeRemoteTokens());
     const example = parseAllDocuments(await readFile(EXAMPLE, 'utf8')).map((document) => document.toJS() as Manifest);
     const isNetwork = ({ kind }: Manifest) => kind === 'Namespace' || kind === 'Consortium';
     const issuers = await applyExample(cluster, example.filter(isNetwork).map(withOneValidator));
     const issuer = issuers.get(ORGANIZATION)!;
-    const authority = ['wait', 'configmap/organization-ca', '-n', NAMESPACE, '--for=create', '--timeout=120s'];
-    await cluster.kubectl(authority, { timeoutMs: 150_000 });
-    await parts.bring(issuer);
+    const waitForCa = ['wait', 'configmap/organization-ca', '-n', NAMESPACE, '--for=create', '--timeout=120s'];
+    await cluster.kubectl(waitForCa, { timeoutMs: 150_000 });
+    await parts.provide(issuer);
     await applyManifests(cluster, [
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: PINS, namespace: NAMESPACE }, stringData: parts.#hsm.pins },
     ]);
     const wanted = example.filter(({ metadata }) => NODES.includes(metadata.name));
     await applyManifests(
       cluster,
-      wanted.map((manifest) => parts.#withOwn(manifest, hsm.name, driver.image)),
+      wanted.map((manifest) => parts.#withExternalServices(manifest, hsm.name, driver.image)),
     );
     return { parts, issuer };
   }
@@ -87,7 +92,7 @@ export class OwnParts {
    * Creates the inputs that are in no backup: the users' JWK Set, the HSM and database credentials, and an empty
    * database server if there is none.
    */
-  async bring(issuer: Issuer): Promise<void> {
+  async provide(issuer: Issuer): Promise<void> {
     const secret = (name: string, content: object) => ({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -95,7 +100,7 @@ export class OwnParts {
       ...content,
     });
     await applyManifests(this.#cluster, [
-      usersOf(issuer),
+      jwksConfigMap(issuer),
       secret(TOKENS!, { data: this.#hsm.files }),
       secret(LOGIN_SECRET, { stringData: { password: this.#password } }),
     ]);
@@ -163,7 +168,7 @@ export class OwnParts {
     await removeJobs(this.#cluster, [job]);
   }
 
-  #withOwn(manifest: Manifest, hsm: string, driver: string): Manifest {
+  #withExternalServices(manifest: Manifest, hsm: string, driver: string): Manifest {
     const { accounts, service } = this.#hsm.serials;
     const own: Record<string, object> = {
       HsmSigner: {

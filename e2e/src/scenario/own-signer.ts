@@ -1,12 +1,12 @@
 import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 
 /** A second signer of organization alpha, with placement Deployment. */
-export const OWN_SIGNER = 'alpha-desk';
+export const DEPLOYMENT_SIGNER = 'alpha-desk';
 
-export const ownSigner = {
+export const deploymentSigner = {
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'HsmSigner',
-  metadata: { name: OWN_SIGNER, namespace: organizationNamespace('alpha') },
+  metadata: { name: DEPLOYMENT_SIGNER, namespace: organizationNamespace('alpha') },
   spec: {
     consortiumRef: { name: CONSORTIUM },
     organization: 'alpha',

@@ -1,4 +1,4 @@
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
@@ -43,7 +43,7 @@ export const passwordSpec = {
 
 const byCertificate = 'hostssl all all all cert clientcert=verify-full';
 const byPassword = (user: string) => `hostssl ${user} ${user} all scram-sha-256`;
-const makeUser = (user: string) =>
+const createUserCommand = (user: string) =>
   `printf "CREATE ROLE ${user} LOGIN PASSWORD '%s'\\nCREATE DATABASE ${user} OWNER ${user}\\n" "$(cat /tls/password)" | postgres --single -D /data/pg postgres >/dev/null`;
 
 /** Shell command that initializes and starts the server. */
@@ -51,7 +51,7 @@ const start = (withPassword: string | undefined) => {
   const lines = ['local all all trust', ...(withPassword ? [byPassword(withPassword)] : []), byCertificate];
   return [
     'initdb --pgdata=/data/pg --username=tessera --auth-local=trust --auth-host=reject --no-locale --encoding=UTF8 >/dev/null',
-    ...(withPassword ? [makeUser(withPassword)] : []),
+    ...(withPassword ? [createUserCommand(withPassword)] : []),
     `printf "${lines.map((line) => `${line}\\n`).join('')}" > /data/hba.conf`,
     `cat /tls/clients.crt > ${CLIENT_CAS}`,
     'exec postgres -D /data/pg -c hba_file=/data/hba.conf -c unix_socket_directories=/data -c listen_addresses="*" ' +
@@ -74,7 +74,7 @@ export async function startPayloadDatabase(
     password,
   }: { image: string; clients?: string; beside: string | readonly string[]; password?: string },
 ): Promise<void> {
-  const { authority, files } = await serverFiles(DATABASE_HOST, { clients, password });
+  const { ca, files } = await serverFiles(DATABASE_HOST, { clients, password });
   const metadata = { name: NAME, namespace: DATABASE_NAMESPACE };
   await applyManifests(cluster, [namespace(DATABASE_NAMESPACE)]);
   await applyManifests(cluster, [
@@ -82,7 +82,7 @@ export async function startPayloadDatabase(
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: databaseSpec.caConfigMapRef.name, namespace: of },
-      data: { 'ca.crt': authority },
+      data: { 'ca.crt': ca },
     })),
     { apiVersion: 'v1', kind: 'Secret', metadata, stringData: files },
     {
@@ -115,13 +115,13 @@ export async function startPayloadDatabase(
 export async function serverFiles(
   host: string,
   { clients, password }: { readonly clients?: string | undefined; readonly password?: string | undefined },
-): Promise<{ readonly authority: string; readonly files: Readonly<Record<string, string>> }> {
+): Promise<{ readonly ca: string; readonly files: Readonly<Record<string, string>> }> {
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'database team', now, days: 30 });
+  const ca = await createCa({ commonName: 'database team', now, days: 30 });
   const subject = { commonName: host, dnsNames: [host], usages: ['server'] } as const;
-  const { certificatePem, keyPem } = await issueCertificate({ ...subject, authority, now, days: 30 });
-  const files = { 'tls.crt': certificatePem, 'tls.key': keyPem, 'clients.crt': clients ?? authority.certificatePem };
-  return { authority: authority.certificatePem, files: password ? { ...files, password } : files };
+  const { certificatePem, keyPem } = await issueCertificate({ ...subject, ca, now, days: 30 });
+  const files = { 'tls.crt': certificatePem, 'tls.key': keyPem, 'clients.crt': clients ?? ca.certificatePem };
+  return { ca: ca.certificatePem, files: password ? { ...files, password } : files };
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { type ClientJob, jsonLines, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
-import { CLIENT_NAMESPACE, doorUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
+import { CLIENT_NAMESPACE, gatewayUrl, organizationCa } from '@quorum-operator/tools/demo/network.ts';
 import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 
 export interface SentPayload {
@@ -19,7 +19,7 @@ export interface RefusedPayload {
   readonly retryable: boolean;
 }
 
-interface Who {
+interface PayloadClient {
   readonly cluster: Cluster;
   readonly images: Images;
   readonly issuer: Issuer;
@@ -32,8 +32,8 @@ interface Who {
  * Builds the Job of a user's ethers client.
  * @param session whether the user signs and therefore needs a session
  */
-async function clientJob(who: Who, env: Record<string, string>, session: boolean): Promise<ClientJob> {
-  const { cluster, images, issuer, user, node } = who;
+async function clientJob(client: PayloadClient, env: Record<string, string>, session: boolean): Promise<ClientJob> {
+  const { cluster, images, issuer, user, node } = client;
   const password = session ? (await enrolUsers(cluster, images, issuer, node, [user])).get(user) : undefined;
   return {
     name: `private-${user}-${node}`,
@@ -41,7 +41,7 @@ async function clientJob(who: Who, env: Record<string, string>, session: boolean
     image: imageOf(images, 'fixture-client'),
     args: ['private'],
     env: {
-      URL: doorUrl(issuer.organization, node),
+      URL: gatewayUrl(issuer.organization, node),
       TOKEN_FILE: '/run/client/token',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
       TIMEOUT_MS: '90000',
@@ -56,37 +56,41 @@ async function clientJob(who: Who, env: Record<string, string>, session: boolean
   };
 }
 
-async function run(who: Who, env: Record<string, string>, session: boolean): Promise<Record<string, unknown>[]> {
-  const [result] = await runJobs(who.cluster, [await clientJob(who, env, session)], 180);
+async function run(
+  client: PayloadClient,
+  env: Record<string, string>,
+  session: boolean,
+): Promise<Record<string, unknown>[]> {
+  const [result] = await runJobs(client.cluster, [await clientJob(client, env, session)], 180);
   const lines = jsonLines(result?.log ?? '');
   if (result?.succeeded !== true || lines.at(-1)?.done !== true) {
-    throw new Error(`${who.user} at ${who.node} could not: ${result?.log}`);
+    throw new Error(`${client.user} at ${client.node} could not: ${result?.log}`);
   }
   return lines.slice(0, -1);
 }
 
 /** Sends private transactions from the organization's HSM account, and returns their hashes and digests. */
 export async function sendPayloads(
-  who: Who,
+  client: PayloadClient,
   payloads: readonly string[],
   recipients: readonly string[],
 ): Promise<SentPayload[]> {
   const env = { PAYLOADS: payloads.join(), PRIVATE_FOR: recipients.join() };
-  return (await run(who, env, true)) as unknown as SentPayload[];
+  return (await run(client, env, true)) as unknown as SentPayload[];
 }
 
 /** Sends a payload that cannot be distributed, and returns the gateway's error. */
 export async function refusedPayload(
-  who: Who,
+  client: PayloadClient,
   payload: string,
   recipients: readonly string[],
 ): Promise<RefusedPayload> {
   const env = { PAYLOADS: payload, PRIVATE_FOR: recipients.join(), EXPECT_REFUSAL: 'true' };
-  return (await run(who, env, true))[0] as unknown as RefusedPayload;
+  return (await run(client, env, true))[0] as unknown as RefusedPayload;
 }
 
 /** Reads payloads from the node's Tessera. A payload is an empty string if that Tessera is not a party. */
-export async function readPayloads(who: Who, digests: readonly string[]): Promise<string[]> {
-  const lines = await run(who, { DIGESTS: digests.join() }, false);
+export async function readPayloads(client: PayloadClient, digests: readonly string[]): Promise<string[]> {
+  const lines = await run(client, { DIGESTS: digests.join() }, false);
   return lines.map(({ payload, error }) => (typeof payload === 'string' ? payload : `error: ${error}`));
 }

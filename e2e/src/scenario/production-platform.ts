@@ -10,7 +10,7 @@ import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, loginKey, ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
 import type { Output } from '@quorum-operator/tools/demo/output.ts';
-import { issuerOf } from '@quorum-operator/tools/demo/users.ts';
+import { createIssuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages, type ImageTarget } from '@quorum-operator/tools/images/build.ts';
 import { collectorImage } from '@quorum-operator/tools/monitoring/collector/otelcol.ts';
 import { remoteHsmImage } from '../../fixtures/remote-hsm/module.ts';
@@ -18,7 +18,7 @@ import { makeRemoteTokens } from '../../fixtures/remote-hsm/tokens.ts';
 import { startSensors } from './intrusion-sensors.ts';
 import { startCollectors } from './log-collector.ts';
 import { DATABASE_NAMESPACE, databaseSpec, startPayloadDatabase } from './payload-database.ts';
-import { MACHINES, MONITORING_NAMESPACE, type OrganizationFacts, type ProductionImages } from './production.ts';
+import { KUBE_NODES, MONITORING_NAMESPACE, type OrganizationFacts, type ProductionImages } from './production.ts';
 import { PROMETHEUS_KINDS } from './rules-kind.ts';
 
 const TARGETS = [
@@ -55,7 +55,7 @@ export interface Platform {
 export async function openPlatform(name: string, goquorumBinary: string, output: Output): Promise<Platform> {
   const files = await imageFiles(goquorumBinary, output);
   const all = Object.values(files);
-  const cluster = await openCluster({ name, prefer: 'local', nodes: MACHINES, images: all, log: output.line });
+  const cluster = await openCluster({ name, prefer: 'local', nodes: KUBE_NODES, images: all, log: output.line });
   await cluster.loadImages(all); // A reused cluster lacks images that have changed since.
   const images = await byDigest(cluster.name, files);
   await applyManifests(cluster, [...PROMETHEUS_KINDS, namespace(MONITORING_NAMESPACE), namespace(CLIENT_NAMESPACE)]);
@@ -131,7 +131,7 @@ async function handOver(cluster: Cluster, name: string, databaseCa: string): Pro
     for (const [file, pin] of Object.entries(pins)) await write(file, `${pin}\n`);
     await writeFile(serialsFile, JSON.stringify(serials));
   }
-  const { issuer, jwks } = await issuerOf(CONSORTIUM, name, await loginKey(cluster, name));
+  const { issuer, jwks } = await createIssuer(CONSORTIUM, name, await loginKey(cluster, name));
   await write('jwks.json', JSON.stringify(jwks));
   await write('database-ca.crt', databaseCa);
   return { name, directory, issuer, serials: JSON.parse(await readFile(serialsFile, 'utf8')) };

@@ -14,7 +14,7 @@ import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { APART, fillInNetwork, fillInOrganization } from './production.ts';
+import { fillInNetwork, fillInOrganization, ISOLATED_PODS } from './production.ts';
 
 const EXAMPLE = join(repository, 'examples', 'production');
 const image = `registry.example/image:1@sha256:${'a'.repeat(64)}`;
@@ -64,7 +64,7 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
     for (const manifest of all) await expectAccepted(manifest);
     const custom = all.filter(({ apiVersion }) => apiVersion !== 'v1');
     expect(new Set(custom.map(({ spec }) => spec.environment))).toEqual(new Set(['Production']));
-    expect(all.filter(({ kind }) => kind === 'QuorumNode' || kind === 'TesseraNode')).toHaveLength(APART);
+    expect(all.filter(({ kind }) => kind === 'QuorumNode' || kind === 'TesseraNode')).toHaveLength(ISOLATED_PODS);
   });
 
   test('the resources are also valid with a database outside the cluster and default resource limits', async () => {

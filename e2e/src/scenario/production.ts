@@ -14,12 +14,12 @@ import { labelledSpec } from './payload-database.ts';
 /** The organization with a member node and Tessera. The signers of the others run in separate pods. */
 const WITH_MEMBER = 'alpha';
 export const TESSERA = `${WITH_MEMBER}-tessera`;
-export const SIGNERS_APART = ORGANIZATIONS.filter((name) => name !== WITH_MEMBER).map((name) => `${name}-signer`);
+export const DEPLOYMENT_SIGNERS = ORGANIZATIONS.filter((name) => name !== WITH_MEMBER).map((name) => `${name}-signer`);
 
 /** Pods that share no Kubernetes node: the validators, the member and Tessera. */
-export const APART = ORGANIZATIONS.length + 2;
+export const ISOLATED_PODS = ORGANIZATIONS.length + 2;
 /** Kubernetes nodes of two cores each. Two signer pods on one of them leave no room for a QuorumNode. */
-export const MACHINES = APART + SIGNERS_APART.length;
+export const KUBE_NODES = ISOLATED_PODS + DEPLOYMENT_SIGNERS.length;
 
 export const MONITORING_NAMESPACE = 'monitoring';
 

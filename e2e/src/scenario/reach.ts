@@ -16,7 +16,7 @@ export interface Prober {
  * Outcomes by prober and target: `connected`, `timeout`, an error code such as ECONNREFUSED, or the Job's log if it
  * printed no result.
  */
-export type Answers = Record<string, Record<string, string>>;
+export type ProbeResults = Record<string, Record<string, string>>;
 
 /** `host:port` by target name. */
 type Targets = Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ export async function probeAll(
   image: string,
   probers: readonly Prober[],
   targets: Targets,
-): Promise<Answers> {
+): Promise<ProbeResults> {
   const answers = await probe(
     cluster,
     image,
@@ -43,7 +43,7 @@ export async function probeAll(
   for (let round = 2; round <= ROUNDS; round++) {
     const missed = probers
       .map((prober) => ({ prober, targets: pick(targets, (name) => isMissed(answers, prober, name)) }))
-      .filter((wish) => Object.keys(wish.targets).length > 0);
+      .filter((request) => Object.keys(request.targets).length > 0);
     if (missed.length === 0) break;
     const again = await probe(cluster, image, missed, 15_000);
     for (const [prober, reached] of Object.entries(again)) Object.assign(answers[prober]!, reached);
@@ -51,19 +51,24 @@ export async function probeAll(
   return answers;
 }
 
-const isMissed = (answers: Answers, { name, allowed }: Prober, target: string) =>
+const isMissed = (answers: ProbeResults, { name, allowed }: Prober, target: string) =>
   allowed.includes(target) && answers[name]?.[target] !== 'connected';
 
 const pick = (targets: Targets, wanted: (name: string) => boolean): Targets =>
   Object.fromEntries(Object.entries(targets).filter(([name]) => wanted(name)));
 
-interface Wish {
+interface ProbeRequest {
   readonly prober: Prober;
   readonly targets: Targets;
 }
 
-async function probe(cluster: Cluster, image: string, wishes: readonly Wish[], timeoutMs: number): Promise<Answers> {
-  const jobs = wishes.map(({ prober: { name, namespace, labels }, targets }) => ({
+async function probe(
+  cluster: Cluster,
+  image: string,
+  requests: readonly ProbeRequest[],
+  timeoutMs: number,
+): Promise<ProbeResults> {
+  const jobs = requests.map(({ prober: { name, namespace, labels }, targets }) => ({
     name: `reach-${name}`,
     namespace,
     image,
@@ -80,7 +85,7 @@ async function probe(cluster: Cluster, image: string, wishes: readonly Wish[], t
   await removeJobs(cluster, jobs);
   return Object.fromEntries(
     results.map(({ log }, index) => {
-      const { prober, targets } = wishes[index]!;
+      const { prober, targets } = requests[index]!;
       const lines = new Map(jsonLines(log).map((line) => [line.target, line]));
       const answer = (target: string) => {
         const line = lines.get(target);
@@ -93,7 +98,7 @@ async function probe(cluster: Cluster, image: string, wishes: readonly Wish[], t
 }
 
 /** Expected outcomes: every prober reaches its allowed targets, and all other connections time out. */
-export function expectedAnswers(probers: readonly Prober[], targets: object): Answers {
+export function expectedResults(probers: readonly Prober[], targets: object): ProbeResults {
   const names = Object.keys(targets);
   return Object.fromEntries(
     probers.map(({ name: prober, allowed }) => [

@@ -1,4 +1,4 @@
-import { createAuthority, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -53,11 +53,11 @@ const consortium = (organizations: object[]) => ({
  * Adds a remote organization to the example's network, and gives charlie a member with a NodePort on this Kubernetes
  * node address. Waits until the member is Ready.
  */
-export async function join(cluster: Cluster, machine: string): Promise<ExposedNode> {
+export async function join(cluster: Cluster, kubeNodeAddress: string): Promise<ExposedNode> {
   const enode = `enode://${'e'.repeat(128)}@${OUTSIDE.member}:30303?discport=0`;
   const remote = { cidrs: [OUTSIDE.memberRange], enodes: [enode] };
   await apply(cluster, consortium([{ name: REMOTE, hosted: false, remote }]));
-  await apply(cluster, node({ type: 'NodePort', address: machine }));
+  await apply(cluster, node({ type: 'NodePort', address: kubeNodeAddress }));
   const kubectl = async (...args: string[]) =>
     (await cluster.kubectl([...args, '-n', NAMESPACE], { timeoutMs: 270_000 })).stdout;
   await kubectl('wait', `quorumnode/${NODE}`, '--for=condition=Ready', '--timeout=240s');
@@ -65,7 +65,7 @@ export async function join(cluster: Cluster, machine: string): Promise<ExposedNo
   return {
     node: NODE,
     enode: await kubectl('get', 'quorumnode', NODE, ...path('{.status.externalEnode}')),
-    host: machine,
+    host: kubeNodeAddress,
     port: Number(await kubectl('get', 'service', `${NODE}-p2p-external`, ...path('{.spec.ports[0].nodePort}'))),
   };
 }
@@ -77,10 +77,10 @@ const BALANCER = '203.0.113.50';
  * Switches the node's exposure to LoadBalancer. Simulates the cloud controller by writing the address into the
  * Service's status. Waits until the node is Ready at that address.
  */
-export async function balance(cluster: Cluster): Promise<ExposedNode> {
+export async function exposeByLoadBalancer(cluster: Cluster): Promise<ExposedNode> {
   await apply(cluster, node({ type: 'LoadBalancer' }));
   const service = `${NODE}-p2p-external`;
-  await become(cluster, 'service', service, '{.spec.type}', 'LoadBalancer');
+  await waitForField(cluster, 'service', service, '{.spec.type}', 'LoadBalancer');
   const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip: BALANCER }] } } });
   await cluster.kubectl([
     'patch',
@@ -100,12 +100,12 @@ export async function balance(cluster: Cluster): Promise<ExposedNode> {
  * Switches the node's exposure to Address, for which the operator creates no Service, and creates the NodePort Service
  * as a platform team would.
  */
-export async function lead(cluster: Cluster, machine: string, port: number): Promise<ExposedNode> {
-  await apply(cluster, node({ type: 'Address', address: `${machine}:${port}` }));
+export async function exposeByAddress(cluster: Cluster, kubeNodeAddress: string, port: number): Promise<ExposedNode> {
+  await apply(cluster, node({ type: 'Address', address: `${kubeNodeAddress}:${port}` }));
   await apply(cluster, {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name: OWN_WAY, namespace: NAMESPACE },
+    metadata: { name: MANUAL_SERVICE, namespace: NAMESPACE },
     spec: {
       type: 'NodePort',
       externalTrafficPolicy: 'Local',
@@ -113,19 +113,25 @@ export async function lead(cluster: Cluster, machine: string, port: number): Pro
       ports: [{ port: 30303, nodePort: port }],
     },
   });
-  return serving(cluster, machine, port);
+  return serving(cluster, kubeNodeAddress, port);
 }
 
-const OWN_WAY = 'own-way-in';
+const MANUAL_SERVICE = 'own-way-in';
 
 async function serving(cluster: Cluster, host: string, port: number): Promise<ExposedNode> {
-  const enode = await become(cluster, 'quorumnode', NODE, '{.status.externalEnode}', `@${host}:${port}?discport=0`);
+  const enode = await waitForField(
+    cluster,
+    'quorumnode',
+    NODE,
+    '{.status.externalEnode}',
+    `@${host}:${port}?discport=0`,
+  );
   // geth restarts to advertise the new address.
-  await become(cluster, 'quorumnode', NODE, '{.status.conditions[?(@.type=="Ready")].status}', 'True');
+  await waitForField(cluster, 'quorumnode', NODE, '{.status.conditions[?(@.type=="Ready")].status}', 'True');
   return { node: NODE, enode, host, port };
 }
 
-async function become(cluster: Cluster, kind: string, name: string, path: string, end: string): Promise<string> {
+async function waitForField(cluster: Cluster, kind: string, name: string, path: string, end: string): Promise<string> {
   let text = '';
   const arrived = async () => {
     const answer = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '-o', `jsonpath=${path}`]);
@@ -145,15 +151,15 @@ export async function hide(cluster: Cluster): Promise<void> {
 }
 
 /** The example's Tessera that gets exposed. */
-const MANAGER = { name: 'alpha-tessera', namespace: organizationNamespace('alpha') } as const;
-export const MANAGER_HOST = 'tm.alpha.example';
+const TESSERA = { name: 'alpha-tessera', namespace: organizationNamespace('alpha') } as const;
+export const TESSERA_HOST = 'tm.alpha.example';
 /** Port of the remote member's Tessera. */
-export const REMOTE_MANAGER_PORT = 8443;
+export const REMOTE_TESSERA_PORT = 8443;
 
 /** Applies both changes together, so that the Tesseras restart only once. */
 const applyBoth = (cluster: Cluster, organizations: object[], spec: object) => {
-  const manager = { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: MANAGER, spec };
-  return apply(cluster, consortium(organizations), manager);
+  const tessera = { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: TESSERA, spec };
+  return apply(cluster, consortium(organizations), tessera);
 };
 
 /**
@@ -161,33 +167,33 @@ const applyBoth = (cluster: Cluster, organizations: object[], spec: object) => {
  * a time.
  * @returns the node port and the remote Tessera's certificate
  */
-export async function joinWithManager(cluster: Cluster): Promise<{ port: number; certificate: IssuedCertificate }> {
+export async function joinWithTessera(cluster: Cluster): Promise<{ port: number; certificate: IssuedCertificate }> {
   const now = new Date();
-  const authority = await createAuthority({ commonName: REMOTE, now, days: 30 });
+  const ca = await createCa({ commonName: REMOTE, now, days: 30 });
   const subject = { commonName: `${REMOTE}-tessera`, usages: ['server', 'client'] } as const;
-  const certificate = await issueCertificate({ ...subject, authority, now, days: 30 });
+  const certificate = await issueCertificate({ ...subject, ca, now, days: 30 });
   const remote = {
     cidrs: [OUTSIDE.memberRange],
-    tesseraUrls: [`https://${OUTSIDE.member}:${REMOTE_MANAGER_PORT}/`],
-    caBundle: authority.certificatePem,
+    tesseraUrls: [`https://${OUTSIDE.member}:${REMOTE_TESSERA_PORT}/`],
+    caBundle: ca.certificatePem,
   };
   await applyBoth(cluster, [{ name: REMOTE, hosted: false, remote }], {
-    exposure: { type: 'NodePort', address: MANAGER_HOST },
+    exposure: { type: 'NodePort', address: TESSERA_HOST },
   });
-  const isKnown = async () => (await urlOfManager(cluster)).startsWith(`https://${MANAGER_HOST}:`);
-  await until(isKnown, { timeoutMs: 120_000, everyMs: 1_000, what: `${MANAGER.name} to be known as ${MANAGER_HOST}` });
-  return { port: Number(new URL(await urlOfManager(cluster)).port), certificate };
+  const isKnown = async () => (await tesseraUrl(cluster)).startsWith(`https://${TESSERA_HOST}:`);
+  await until(isKnown, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be known as ${TESSERA_HOST}` });
+  return { port: Number(new URL(await tesseraUrl(cluster)).port), certificate };
 }
 
 /** Undoes `joinWithTessera`. Returns when the Tessera has its in-cluster URL again, while restarts may continue. */
-export async function leaveWithManager(cluster: Cluster): Promise<void> {
+export async function leaveWithTessera(cluster: Cluster): Promise<void> {
   await applyBoth(cluster, [], {});
-  const isBack = async () => !(await urlOfManager(cluster)).includes(MANAGER_HOST);
-  await until(isBack, { timeoutMs: 120_000, everyMs: 1_000, what: `${MANAGER.name} to be hidden again` });
+  const isBack = async () => !(await tesseraUrl(cluster)).includes(TESSERA_HOST);
+  await until(isBack, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be hidden again` });
 }
 
-async function urlOfManager(cluster: Cluster): Promise<string> {
-  const { name, namespace } = MANAGER;
+async function tesseraUrl(cluster: Cluster): Promise<string> {
+  const { name, namespace } = TESSERA;
   return (await cluster.kubectl(['get', 'tesseranode', name, '-n', namespace, '-o', 'jsonpath={.status.url}'])).stdout;
 }
 
@@ -198,7 +204,7 @@ export async function leave(cluster: Cluster): Promise<void> {
       timeoutMs: 150_000,
     });
   await apply(cluster, consortium([]));
-  await remove('service', OWN_WAY);
+  await remove('service', MANUAL_SERVICE);
   await remove('quorumnode', NODE);
   await cluster.kubectl(['wait', `pod/${NODE}-0`, '-n', NAMESPACE, '--for=delete', '--timeout=240s'], {
     timeoutMs: 270_000,

@@ -4,7 +4,7 @@ import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { askGeth } from './consensus.ts';
+import { callGeth } from './consensus.ts';
 
 interface PodState {
   readonly uid: string;
@@ -93,7 +93,7 @@ export async function sendWhile<T>(
   cluster: Cluster,
   images: Images,
   issuer: Issuer,
-  happening: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<{ result: T; sent: number; receipts: Receipt[] }> {
   const receipts: Receipt[] = [];
   let [sent, over] = [0, false];
@@ -112,7 +112,7 @@ export async function sendWhile<T>(
   second.catch(() => {});
   await sleep(5_000); // Let the load start. No observable event marks that.
   try {
-    const result = await happening();
+    const result = await action();
     over = true;
     await Promise.all([first, second]);
     return { result, sent, receipts };
@@ -146,7 +146,7 @@ export async function setVerbosity(cluster: Cluster, verbosity: number): Promise
 /** The latest block number, read directly from geth on the organization's member. */
 export async function head(cluster: Cluster, organization: string): Promise<number> {
   const pod = `${organization}-member-0`;
-  return Number(await askGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
+  return Number(await callGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
 }
 
 /** Longest time between two consecutive blocks in a range, in seconds. */
@@ -158,7 +158,7 @@ export async function longestGapBetween(
 ): Promise<number> {
   const times: number[] = [];
   for (let number = from; number <= to; number++) {
-    const block = await askGeth<{ timestamp: string }>(
+    const block = await callGeth<{ timestamp: string }>(
       cluster,
       organizationNamespace(organization),
       `${organization}-member-0`,

@@ -26,12 +26,12 @@ export async function declareSegment(cluster: Cluster, organization: string, nam
 }
 
 /** Probe targets for a Tessera in a separate namespace. Uses DNS names where possible, which also tests DNS. */
-export function segmentTargets(manager: string, vault: boolean): Record<string, string> {
+export function segmentTargets(tesseraIp: string, vault: boolean): Record<string, string> {
   const service = (name: string, port: number) => `${name}.svc.cluster.local.:${port}`;
   return {
     p2p: service(`${BRAVO_NAME}.${SEGMENT}`, 9000),
     q2t: service(`${BRAVO_NAME}.${SEGMENT}`, 9101),
-    tesseraSidecar: `${manager}:9443`,
+    tesseraSidecar: `${tesseraIp}:9443`,
     p2pOfAlpha: service(`${ALPHA_NAME}.${ALPHA}`, 9000),
     q2tOfAlpha: service(`${ALPHA_NAME}.${ALPHA}`, 9101),
     database: `${DATABASE_HOST}.cluster.local.:5432`,
@@ -47,7 +47,7 @@ export function segmentTargets(manager: string, vault: boolean): Record<string, 
  * @param vault whether Tessera's key is in a vault. Otherwise its signer's gateways unseal it.
  */
 export function segmentProbers(vault: boolean): Prober[] {
-  const as = (organization: string, component: 'node' | 'tessera', instance: string) => {
+  const labelsFor = (organization: string, component: 'node' | 'tessera', instance: string) => {
     const program = component === 'node' ? 'goquorum' : 'tessera';
     return { labels: childLabels({ program, component, organization, instance, consortium: CONSORTIUM }) };
   };
@@ -56,20 +56,20 @@ export function segmentProbers(vault: boolean): Prober[] {
     {
       name: 'tessera',
       namespace: SEGMENT,
-      ...as('bravo', 'tessera', BRAVO_NAME),
+      ...labelsFor('bravo', 'tessera', BRAVO_NAME),
       allowed: ['p2p', 'p2pOfAlpha', 'database', source],
     },
-    { name: 'own-node', namespace: BRAVO, ...as('bravo', 'node', 'bravo-member'), allowed: ['q2t', 'peer'] },
+    { name: 'own-node', namespace: BRAVO, ...labelsFor('bravo', 'node', 'bravo-member'), allowed: ['q2t', 'peer'] },
     {
       name: 'node-of-another',
       namespace: ALPHA,
-      ...as('alpha', 'node', 'alpha-member'),
+      ...labelsFor('alpha', 'node', 'alpha-member'),
       allowed: ['q2tOfAlpha', 'peer'],
     },
     {
       name: 'tessera-of-another',
       namespace: ALPHA,
-      ...as('alpha', 'tessera', 'alpha-tessera'),
+      ...labelsFor('alpha', 'tessera', 'alpha-tessera'),
       allowed: ['p2p', 'p2pOfAlpha'],
     },
     { name: 'beside-it', namespace: SEGMENT, allowed: [] },

@@ -1,5 +1,5 @@
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
-import { askedProvider, openCluster, possibleProvider } from '@quorum-operator/tools/cluster/provider.ts';
+import { openCluster, possibleProvider, requestedProvider } from '@quorum-operator/tools/cluster/provider.ts';
 import { buildNetworkImages, installOperator, loadNetworkImages } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { findParts, type Parts, partsNotice } from '@quorum-operator/tools/demo/parts.ts';
@@ -7,13 +7,13 @@ import type { BuiltImage, ImageTarget } from '@quorum-operator/tools/images/buil
 import type { TestProject } from 'vitest/node';
 
 /** The shared cluster with the operator installed, or the reason why there is none. */
-export type Stage =
+export type SharedCluster =
   | { available: true; cluster: string; local: boolean; images: [ImageTarget, BuiltImage][]; parts: Parts }
   | { available: false; why: string };
 
 declare module 'vitest' {
   interface ProvidedContext {
-    stage: Stage;
+    stage: SharedCluster;
   }
 }
 
@@ -27,7 +27,7 @@ const CLUSTER_NAME = process.env.QUORUM_E2E_CLUSTER ?? 'scenarios';
  */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const output = consoleOutput();
-  const prefer = askedProvider() ?? 'local';
+  const prefer = requestedProvider() ?? 'local';
   const possible = await possibleProvider(prefer);
   if ('why' in possible) {
     output.line(`scenarios are skipped, since there can be no cluster: ${possible.why}`);

@@ -3,9 +3,9 @@ import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { isStandIn, type Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { inject } from 'vitest';
-import type { Stage } from './setup.ts';
+import type { SharedCluster } from './setup.ts';
 
-function available(): Extract<Stage, { available: true }> | undefined {
+function available(): Extract<SharedCluster, { available: true }> | undefined {
   const stage = inject('stage');
   return stage.available ? stage : undefined;
 }
@@ -19,7 +19,7 @@ export function hasCluster(): boolean {
  * Whether slow scenarios run: in the nightly run, or when their file is named on the command line. Faster scenarios
  * cover the same components.
  */
-export function hasTime(): boolean {
+export function runsSlowScenarios(): boolean {
   const { QUORUM_NIGHTLY, QUORUM_SCENARIOS_NAMED } = process.env;
   return hasCluster() && (QUORUM_NIGHTLY === '1' || QUORUM_SCENARIOS_NAMED === '1');
 }
@@ -41,7 +41,7 @@ export function hasTessera(): boolean {
 }
 
 /** The cluster and the images of this run. */
-export async function openStage(): Promise<{ cluster: Cluster; images: Images; parts: Parts }> {
+export async function openSharedCluster(): Promise<{ cluster: Cluster; images: Images; parts: Parts }> {
   const stage = inject('stage');
   if (!stage.available) throw new Error(`no cluster: ${stage.why}`);
   const cluster = await findCluster(stage.cluster);

@@ -6,8 +6,8 @@ import type { Cluster, ClusterDns, ImageFile } from '@quorum-operator/common/tes
 import type { TestRegistry } from '@quorum-operator/common/test/programs/registry.ts';
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
-import { furtherNodes, registryHosts } from '@quorum-operator/tools/cluster/local/layout.ts';
-import { ENVIRONMENT, firstProcess, inside } from '@quorum-operator/tools/cluster/local/namespaces.ts';
+import { additionalNodes, registryHosts } from '@quorum-operator/tools/cluster/local/layout.ts';
+import { ENVIRONMENT, inside, nodeInitPid } from '@quorum-operator/tools/cluster/local/namespaces.ts';
 import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE } from '@quorum-operator/tools/demo/network.ts';
@@ -29,7 +29,7 @@ export const EXEMPT_NAMESPACES = ['kube-system', DNS.namespace, CLIENT_NAMESPACE
  * Starts the restrictive cluster.
  * @param client the application's image, the only one that is preloaded
  */
-export async function openUnfriendly(
+export async function openRestrictiveCluster(
   name: string,
   registry: TestRegistry,
   client: ImageFile,
@@ -38,13 +38,13 @@ export async function openUnfriendly(
   const cluster = await openCluster({ name, prefer: 'local', nodes: 3, dns: DNS, images: [client], log });
   const status = await localStatus(name);
   if (status.kind !== 'running') throw new Error(`cluster ${name} is not running`);
-  for (const node of furtherNodes(status.paths, 2)) {
+  for (const node of additionalNodes(status.paths, 2)) {
     await cluster.kubectl(['label', 'node', node.node, `${POOL.key}=${POOL.value}`]);
     await cluster.kubectl(['taint', 'node', node.node, `${POOL.key}=${POOL.value}:NoSchedule`]);
     await trustRegistry(registryHosts(node), registry);
     // The cluster has no route to the host, so each Kubernetes node serves the registry's storage on its own loopback.
     // The process ends with the cluster's PID namespace.
-    const [command, ...args] = [...inside(status.state.anchor, await firstProcess(node)), ...registry.command];
+    const [command, ...args] = [...inside(status.state.anchor, await nodeInitPid(node)), ...registry.command];
     spawn(command!, args, { stdio: 'ignore', env: ENVIRONMENT, detached: true }).unref();
   }
   await applyManifests(cluster, labelPolicy());

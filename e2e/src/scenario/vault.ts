@@ -1,7 +1,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
@@ -69,9 +69,9 @@ export async function startVault(
 }
 
 async function start(cluster: Cluster, image: string, beside: string) {
-  const authority = await createAuthority({ commonName: 'vault team', now: new Date(), days: 30 });
+  const ca = await createCa({ commonName: 'vault team', now: new Date(), days: 30 });
   const { certificatePem, keyPem } = await issueCertificate({
-    authority,
+    ca,
     now: new Date(),
     days: 30,
     commonName: HOST,
@@ -104,7 +104,7 @@ async function start(cluster: Cluster, image: string, beside: string) {
       kind: 'Secret',
       metadata: { name: TRUST, namespace: beside },
       data: {
-        'trust.jks': trustStore([authority.certificatePem], password).toString('base64'),
+        'trust.jks': trustStore([ca.certificatePem], password).toString('base64'),
         password: Buffer.from(password).toString('base64'),
       },
     },

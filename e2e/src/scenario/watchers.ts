@@ -1,16 +1,16 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 /** A platform DaemonSet that runs on every Kubernetes node, with the pod selector that the chart's values use. */
-export interface Watchers {
+export interface NodeAgents {
   readonly namespace: string;
   readonly daemonSet: string;
   readonly selector: string;
 }
 
 /** Restricts the DaemonSet to Kubernetes nodes with this value of label `e2e`. Null removes the restriction. */
-export async function moveWatchers(
+export async function restrictNodeAgents(
   cluster: Cluster,
-  { namespace, daemonSet }: Watchers,
+  { namespace, daemonSet }: NodeAgents,
   label: string | null,
 ): Promise<void> {
   const patch = { spec: { template: { spec: { nodeSelector: { e2e: label } } } } };
@@ -18,7 +18,7 @@ export async function moveWatchers(
 }
 
 /** IDs of the DaemonSet's ready containers, one per Kubernetes node. */
-export async function readyWatchers(cluster: Cluster, { namespace, selector }: Watchers): Promise<string[]> {
+export async function readyNodeAgents(cluster: Cluster, { namespace, selector }: NodeAgents): Promise<string[]> {
   const ready = 'jsonpath={.items[*].status.containerStatuses[?(@.ready==true)].containerID}';
   const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', selector, '-o', ready]);
   return stdout.split(' ').flatMap((id) => id.split('//')[1] ?? []);

@@ -35,7 +35,7 @@ const TRANSACTIONS = 5_000;
 /** Number of kills at random moments. */
 const KILLS = 12;
 /** A gateway starts in seconds, but takes longer when both start on a busy host. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 const receiver = `0x${'b1'.repeat(20)}`;
 
 interface Sidecar {
@@ -72,7 +72,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     sidecars = (await Promise.all(['alpha-member', 'alpha-validator'].map(start))) as [Sidecar, Sidecar];
     const [first, second] = sidecars;
     const pin = readFileSync(token.pinFile, 'utf8').trim();
-    const begun = await TestUsers.begin(first.port, pki, issuer.token, pin);
+    const begun = await TestUsers.bootstrap(first.port, pki, issuer.token, pin);
     const started = performance.now();
     users = [];
     // Enrol half of the users at each gateway, because a gateway derives passwords in a single thread.
@@ -140,7 +140,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
       if (reply?.body?.result !== undefined) return { hash: reply.body.result, again: attempt };
       const error = reply?.body?.error;
       if (error !== undefined && !error.data.retryable) throw new Error(JSON.stringify(error));
-      if (performance.now() - started > PATIENCE_MS) throw new Error(`${key}: no answer: ${JSON.stringify(error)}`);
+      if (performance.now() - started > TIMEOUT_MS) throw new Error(`${key}: no answer: ${JSON.stringify(error)}`);
       await sleep(25);
     }
   }
@@ -256,14 +256,14 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
   /** Checks the blocks only, independently of the database. */
   async function expectOnChainOnce(): Promise<void> {
     const head = Number(await chain.rpc('eth_blockNumber'));
-    const seen = new Map<string, number>();
+    const occurrences = new Map<string, number>();
     for (let number = 0; number <= head; number += 1) {
       const block = (await chain.rpc('eth_getBlockByNumber', [`0x${number.toString(16)}`, false])) as {
         transactions: string[];
       };
-      for (const hash of block.transactions) seen.set(hash, (seen.get(hash) ?? 0) + 1);
+      for (const hash of block.transactions) occurrences.set(hash, (occurrences.get(hash) ?? 0) + 1);
     }
-    expect(hashes.filter((hash) => seen.get(hash) !== 1)).toEqual([]);
+    expect(hashes.filter((hash) => occurrences.get(hash) !== 1)).toEqual([]);
   }
 
   /** Exports the audit log from the first gateway, including entries after the last checkpoint, and verifies it. */

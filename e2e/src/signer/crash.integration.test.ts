@@ -13,7 +13,7 @@ import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ask, CHAIN_ID, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
+import { CHAIN_ID, callRpc, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
 import type { CrashAnswer, CrashConfig, CrashRequest } from './crash-child.ts';
 
@@ -109,15 +109,16 @@ describe.skipIf(postgresBinaries() === undefined)(
     }
 
     /** Sends all unanswered requests, until each has a response or the process has died. */
-    async function work(sidecar: ChildProcess, answers: Map<string, Set<string>>): Promise<void> {
-      const open = [...Array(REQUESTS).keys()].map(request).filter(({ key }) => !answers.has(key));
+    async function work(sidecar: ChildProcess, hashesByKey: Map<string, Set<string>>): Promise<void> {
+      const open = [...Array(REQUESTS).keys()].map(request).filter(({ key }) => !hashesByKey.has(key));
       const ended = once(sidecar, 'exit').then(() => 'ended' as const);
       const one = async (asked: CrashRequest) => {
         const answered = new Promise<'answered'>((resolve) => {
           const listen = (answer: CrashAnswer) => {
             if (!('key' in answer) || answer.key !== asked.key) return;
             sidecar.off('message', listen);
-            if ('hash' in answer) answers.set(asked.key, (answers.get(asked.key) ?? new Set()).add(answer.hash));
+            if ('hash' in answer)
+              hashesByKey.set(asked.key, (hashesByKey.get(asked.key) ?? new Set()).add(answer.hash));
             resolve('answered');
           };
           sidecar.on('message', listen);
@@ -134,14 +135,14 @@ describe.skipIf(postgresBinaries() === undefined)(
 
     test('mines every accepted public and private request exactly once', async () => {
       /** Hashes returned to the user, by idempotency key. */
-      const answers = new Map<string, Set<string>>();
+      const hashesByKey = new Map<string, Set<string>>();
       let crashes = 0;
       let died = 0;
-      while (answers.size < REQUESTS || crashes < CRASHES) {
+      while (hashesByKey.size < REQUESTS || crashes < CRASHES) {
         // Once all requests are answered, only the repair loop takes steps, about a dozen per second.
-        const longest = answers.size < REQUESTS ? 400 : 40;
+        const longest = hashesByKey.size < REQUESTS ? 400 : 40;
         const sidecar = await start(crashes < CRASHES ? 1 + Math.floor(random() ** 2 * longest) : undefined);
-        await work(sidecar, answers);
+        await work(sidecar, hashesByKey);
         if (crashes < CRASHES && sidecar.exitCode === null && sidecar.signalCode === null) {
           // All requests are answered. Let the repair loop use up the remaining steps.
           await Promise.race([once(sidecar, 'exit'), new Promise((resolve) => setTimeout(resolve, 15_000).unref())]);
@@ -165,13 +166,13 @@ describe.skipIf(postgresBinaries() === undefined)(
 
       const onChain = await transactionsOnChain();
       for (let index = 0; index < REQUESTS; index += 1) {
-        const told = answers.get(`request-${index}`)!;
-        expect([index, told.size]).toEqual([index, 1]);
+        const recorded = hashesByKey.get(`request-${index}`)!;
+        expect([index, recorded.size]).toEqual([index, 1]);
         const found = onChain.filter(({ payload }) => payload === marker(index));
         const rows = await store.query('SELECT nonce, status, error FROM transactions WHERE hash = ANY($1::text[])', [
           found.map(({ hash }) => hash),
         ]);
-        expect([index, found.map(({ hash }) => hash)], JSON.stringify(rows)).toEqual([index, [...told]]);
+        expect([index, found.map(({ hash }) => hash)], JSON.stringify(rows)).toEqual([index, [...recorded]]);
       }
       const nonces = onChain.map(({ nonce }) => nonce).sort((a, b) => a - b);
       expect(nonces).toEqual(nonces.map((_, index) => index));
@@ -179,25 +180,27 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(onChain).toHaveLength(REQUESTS + fillers.length);
 
       const entries = await store.query<{ entry: string }>('SELECT entry FROM audit');
-      const told = new Set(entries.map(({ entry }) => JSON.parse(entry).digest));
+      const recorded = new Set(entries.map(({ entry }) => JSON.parse(entry).digest));
       const digests = readFileSync(signed, 'utf8').trim().split('\n');
       expect(digests.length).toBeGreaterThanOrEqual(REQUESTS);
-      expect(digests.filter((digest) => !told.has(digest))).toEqual([]);
+      expect(digests.filter((digest) => !recorded.has(digest))).toEqual([]);
     }, 240_000);
 
     /** The account's mined transactions, with private payloads resolved as a party sees them. */
     async function transactionsOnChain(): Promise<{ hash: string; nonce: number; payload: string }[]> {
-      const head = Number((await ask<string>(node, 'eth_blockNumber')).result);
+      const head = Number((await callRpc<string>(node, 'eth_blockNumber')).result);
       const found: { hash: string; nonce: number; payload: string }[] = [];
       for (let number = 0; number <= head; number += 1) {
-        const { result } = await ask<{ transactions: Record<string, string>[] }>(node, 'eth_getBlockByNumber', [
+        const { result } = await callRpc<{ transactions: Record<string, string>[] }>(node, 'eth_getBlockByNumber', [
           `0x${number.toString(16)}`,
           true,
         ]);
         for (const { hash, nonce, from, input, v } of result!.transactions) {
           if (from!.toLowerCase() !== hsm.account.address) continue;
           const plain =
-            v === '0x25' || v === '0x26' ? (await ask<string>(node, 'eth_getQuorumPayload', [input])).result : input;
+            v === '0x25' || v === '0x26'
+              ? (await callRpc<string>(node, 'eth_getQuorumPayload', [input])).result
+              : input;
           found.push({ hash: hash!, nonce: Number(nonce), payload: plain! });
         }
       }

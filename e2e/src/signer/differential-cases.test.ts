@@ -2,9 +2,9 @@ import { DIFFERENCES } from '@quorum-operator/tools/generate/method-differences.
 import { OFFERED_METHODS } from '@quorum-operator/tools/generate/methods.ts';
 import { ZeroAddress } from 'ethers';
 import { expect, test } from 'vitest';
-import { casesOf, type Scene } from './differential-cases.ts';
+import { type ChainFixture, casesOf } from './differential-cases.ts';
 
-const cases = casesOf(new Proxy({} as Scene, { get: () => ZeroAddress }));
+const cases = casesOf(new Proxy({} as ChainFixture, { get: () => ZeroAddress }));
 
 test('the differential test calls every method that the gateway offers', () => {
   const called = new Set(cases.map(({ body }) => (body as { method?: string }).method));

@@ -5,7 +5,7 @@ import type { DifferenceId } from '@quorum-operator/tools/generate/method-differ
 import { Interface, id, toQuantity } from 'ethers';
 
 /** Addresses and hashes on the test chain. The node and the gateway both have the key of `from`. */
-export interface Scene {
+export interface ChainFixture {
   from: string;
   token: string;
   privateToken: string;
@@ -56,7 +56,7 @@ const WITHOUT_PARAMS = [
   'quorumPermission_orgList quorumPermission_roleList quorumPermission_transactionAllowed',
 ].flatMap((line) => line.split(' '));
 
-function reads({ from, token, privateToken, hash, block, blockHash, privateHash }: Scene): Case[] {
+function reads({ from, token, privateToken, hash, block, blockHash, privateHash }: ChainFixture): Case[] {
   const each = (methods: string, ...variants: unknown[][]) =>
     methods.split(' ').flatMap((method) => variants.map((params) => same(method, ...params)));
   return [
@@ -119,7 +119,7 @@ function reads({ from, token, privateToken, hash, block, blockHash, privateHash 
   ];
 }
 
-function calls({ from, token, privateToken, block }: Scene): Case[] {
+function calls({ from, token, privateToken, block }: ChainFixture): Case[] {
   const balance = erc20.encodeFunctionData('balanceOf', [from]);
   const tooMuch = erc20.encodeFunctionData('transfer', [NOBODY, 10n ** 20n]);
   const both = (fields: object) => [same('eth_call', fields, 'latest'), same('eth_estimateGas', fields)];
@@ -145,7 +145,7 @@ function calls({ from, token, privateToken, block }: Scene): Case[] {
   ];
 }
 
-function signing({ from, token, privateToken, raw, rawWithPrice, rawPrivate }: Scene): Case[] {
+function signing({ from, token, privateToken, raw, rawWithPrice, rawPrivate }: ChainFixture): Case[] {
   const fields = { from, to: NOBODY, gas: '0x5208', gasPrice: '0x0', nonce: '0x63' };
   const sign = (changes: object) => same('eth_signTransaction', { ...fields, ...changes });
   const send = (changes: object) => same('eth_sendTransaction', { ...fields, ...changes });
@@ -201,7 +201,7 @@ function signing({ from, token, privateToken, raw, rawWithPrice, rawPrivate }: S
   ];
 }
 
-function filters({ token, blockHash }: Scene): Case[] {
+function filters({ token, blockHash }: ChainFixture): Case[] {
   return [
     fresh('eth_newBlockFilter'),
     fresh('eth_newPendingTransactionFilter'),
@@ -219,7 +219,7 @@ function filters({ token, blockHash }: Scene): Case[] {
   ];
 }
 
-function traces({ hash, privateHash, loopHash }: Scene): Case[] {
+function traces({ hash, privateHash, loopHash }: ChainFixture): Case[] {
   const trace = (...params: unknown[]) => same('debug_traceTransaction', ...params);
   const tracers = ['call', 'prestate', '4byte', 'noop', 'opcount', 'unigram', 'bigram', 'trigram', 'evmdis'];
   return [
@@ -243,7 +243,7 @@ function traces({ hash, privateHash, loopHash }: Scene): Case[] {
   ];
 }
 
-function envelopes({ block }: Scene): Case[] {
+function envelopes({ block }: ChainFixture): Case[] {
   const call = rpc('eth_chainId');
   return [
     ...['text', null, -1].map((callId) => ({ body: { ...call, id: callId } })),
@@ -268,5 +268,5 @@ function envelopes({ block }: Scene): Case[] {
   ];
 }
 
-export const casesOf = (scene: Scene): Case[] =>
-  [reads, calls, filters, traces, envelopes, signing].flatMap((group) => group(scene));
+export const casesOf = (fixture: ChainFixture): Case[] =>
+  [reads, calls, filters, traces, envelopes, signing].flatMap((group) => group(fixture));

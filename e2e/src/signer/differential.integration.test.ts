@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { isDeepStrictEqual } from 'node:util';
 import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -29,7 +29,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
-import { type Case, casesOf, type Scene } from './differential-cases.ts';
+import { type Case, type ChainFixture, casesOf } from './differential-cases.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 /** The key of `new MemoryHsm(0)`. Signatures are deterministic, so node and gateway must give the same bytes. */
@@ -53,10 +53,10 @@ function read(status: number, text: string, { fresh }: Case): Response {
 const textOf = (body: unknown) => (typeof body === 'string' ? body : JSON.stringify(body));
 
 /** Removes the two differences that apply to every error at `/`, and records them in `observed`. */
-function withoutReleasedShapes({ status, body }: Response, seen: Set<DifferenceId>): Response {
+function withoutReleasedShapes({ status, body }: Response, observed: Set<DifferenceId>): Response {
   if (typeof body?.error?.data?.reason !== 'string') return { status, body };
-  seen.add('errorData');
-  if (status !== 200) seen.add('httpStatus');
+  observed.add('errorData');
+  if (status !== 200) observed.add('httpStatus');
   const { data: _, ...error } = body.error;
   return { status: 200, body: { ...body, error } };
 }
@@ -67,10 +67,10 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
   let pki: TestPki;
   let tesseras: LocalTessera[] = [];
   let network: LocalNetwork;
-  let gateway: RunningDoor;
+  let gateway: RunningGateway;
   let nodeUrl: string;
   let token: string;
-  let scene: Scene;
+  let fixture: ChainFixture;
 
   const atNode = (method: string, ...params: unknown[]) =>
     network.call<Reply['body']>(network.nodes[0]!, method, params);
@@ -107,7 +107,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     await network.until('block 1', 90, async () => (await network.blockNumber(network.nodes[0]!)) >= 1);
   }
 
-  async function startGateway(): Promise<void> {
+  async function startTestGateway(): Promise<void> {
     const [issuer, hsm, { httpPort, wsPort }, { name, url, tls }] = [
       await makeIssuer(),
       new MemoryHsm(0),
@@ -126,7 +126,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
       limits: { requestsPerSecond: 100_000, burst: 100_000 },
       signer: testSigner({ ...hsm.account, address: getAddress(hsm.account.address) }),
     });
-    gateway = await startDoor(config, pino({ level: 'silent' }), { hsm, ledger: false });
+    gateway = await startGateway(config, pino({ level: 'silent' }), { hsm, ledger: false });
     await until(async () => 'result' in (await http('/', rpc('eth_sign', [wallet.address, '0x00']))).body);
     for (const path of ['/', GETH_PATH]) {
       const options = { ca: pki.organization.certificatePem, headers: { authorization: `Bearer ${token}` } };
@@ -138,7 +138,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
   beforeAll(async () => {
     pki = await TestPki.create();
     await startNetwork();
-    await startGateway();
+    await startTestGateway();
     const data = tokenCreation(wallet.address, 1_000n);
     const [open, hidden, loop] = await Promise.all([
       mined({ data }),
@@ -146,7 +146,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
       mined({ data: '0x5b600056', gas: '0x80000' }),
     ]);
     const fields = { type: 0, to: wallet.address, gasLimit: 30_000, nonce: 0 };
-    scene = {
+    fixture = {
       from: wallet.address,
       token: open.contractAddress,
       privateToken: hidden.contractAddress,
@@ -210,45 +210,50 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     expect(logs).toHaveLength(2);
     expect(blocks).toEqual(expect.arrayContaining(receipts.map(({ blockHash }) => blockHash)));
     // geth fills its filters from events, a moment after the block.
-    const told: unknown[][] = [[], [], []];
+    const received: unknown[][] = [[], [], []];
     const collected = async () => {
-      for (const [at, items] of (await changes(atNode, ofNode)).entries()) told[at]!.push(...items);
-      return told;
+      for (const [at, items] of (await changes(atNode, ofNode)).entries()) received[at]!.push(...items);
+      return received;
     };
     await expect.poll(collected, { timeout: 60_000 }).toEqual([logs, pending, expect.arrayContaining(blocks)]);
     expect(await atGateway('eth_getFilterLogs', ofGateway[0])).toEqual(await atNode('eth_getFilterLogs', ofNode[0]));
   });
 
   test('every observed difference is documented, and every documented one is observed', async () => {
-    const seen = new Set<DifferenceId>();
+    const observed = new Set<DifferenceId>();
     const faults: string[] = [];
-    for (const one of casesOf(scene)) {
+    for (const one of casesOf(fixture)) {
       for (const path of ['/', GETH_PATH]) {
         for (const way of one.alone ? ['singly'] : Object.keys(ways)) {
-          const fault = await compare(one, path, way, seen);
+          const fault = await compare(one, path, way, observed);
           if (fault !== undefined) faults.push(`${textOf(one.body).slice(0, 260)} at ${path} ${way}: ${fault}`);
         }
       }
     }
     expect(faults).toEqual([]);
-    expect([...seen].sort()).toEqual(Object.keys(DIFFERENCES).sort());
+    expect([...observed].sort()).toEqual(Object.keys(DIFFERENCES).sort());
   });
 
   /** Sends one case to GoQuorum and to the gateway. Returns a description of any undocumented difference. */
-  async function compare(one: Case, path: string, way: string, seen: Set<DifferenceId>): Promise<string | undefined> {
+  async function compare(
+    one: Case,
+    path: string,
+    way: string,
+    observed: Set<DifferenceId>,
+  ): Promise<string | undefined> {
     const expected = await direct(one);
     const given = await ways[way]!(path, one);
-    const actual = path === '/' ? withoutReleasedShapes(given, seen) : given;
+    const actual = path === '/' ? withoutReleasedShapes(given, observed) : given;
     const { differs } = one;
     const declared = differs !== undefined && (DIFFERENCES[differs.id].only ?? path) === path;
     if (isDeepStrictEqual(actual, expected) && !(declared && path === GETH_PATH && way === 'singly')) return undefined;
     if (path === GETH_PATH && typeof given.body?.error?.data === 'object') return 'error.data is an object';
     if (declared && differs.gives.test(JSON.stringify(given.body)) && !isDeepStrictEqual(actual, expected)) {
       const sameCode = expected.body?.error?.code === actual.body?.error?.code && expected.status === actual.status;
-      if (differs.id !== 'wording' || sameCode) return void seen.add(differs.id);
+      if (differs.id !== 'wording' || sameCode) return void observed.add(differs.id);
     }
     // Retry if a block or a transaction arrived between the two requests.
-    if (!declared && !isDeepStrictEqual(await direct(one), expected)) return compare(one, path, way, seen);
+    if (!declared && !isDeepStrictEqual(await direct(one), expected)) return compare(one, path, way, observed);
     return `GoQuorum ${JSON.stringify(expected).slice(0, 300)}, gateway ${JSON.stringify(given).slice(0, 400)}`;
   }
 });

@@ -10,7 +10,7 @@ import type { BackupObservation } from '@quorum-operator/operator/controllers/ba
 import { planOf } from '@quorum-operator/operator/controllers/backup/plan.ts';
 import { backupPaths } from '@quorum-operator/operator/domain/backup/destination.ts';
 import { frameOf } from '@quorum-operator/operator/domain/backup/frame.ts';
-import { judgeDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/domain/backup/embedded.ts';
+import { evaluateDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/domain/backup/embedded.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openStore } from '../../fixtures/tessera/store.ts';
@@ -42,8 +42,8 @@ const observation = {
   sources: [],
   jobs: [],
 } as unknown as BackupObservation;
-const job = (of: BackupObservation) =>
-  backupJob(frameOf(of.backup), planOf(of, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
+const job = (observed: BackupObservation) =>
+  backupJob(frameOf(observed.backup), planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
 
 it('the Job prefers amd64 nodes only if it runs the official Tessera image', () => {
   const operator = { ...observation.operator, defaultTesseraImage: 'docker.io/quorumengineering/tessera:24.4.2' };
@@ -67,7 +67,7 @@ it("the Job opens an embedded database in its Tessera's image, with only the scr
 /** An H2 implementation that can run the Job's script and create a three-row database. */
 interface Engine {
   readonly name: string;
-  readonly there: boolean;
+  readonly available: boolean;
   /** Directory of its jars. */
   readonly jars: string;
   /** Installs a `java` command in this directory, unless the host's is used. */
@@ -77,7 +77,7 @@ interface Engine {
 
 const standIn: Engine = {
   name: 'the stand-in for Tessera',
-  there: true,
+  available: true,
   jars: '/tessera/lib',
   install: (folder) => {
     const main = join(import.meta.dirname, '../../fixtures/tessera/main.ts');
@@ -91,7 +91,7 @@ const standIn: Engine = {
 };
 const h2: Engine = {
   name: 'real H2 (H2_JAR)',
-  there: h2Jar !== undefined,
+  available: h2Jar !== undefined,
   jars: dirname(h2Jar ?? '/'),
   install: () => undefined,
   make: (folder) => {
@@ -121,7 +121,11 @@ describe.each([standIn, h2])('the restore test of an embedded database with $nam
   afterEach(() => rmSync(folder, { recursive: true }));
 
   /** Runs the steps of the Job's containers in order, and returns the row count. */
-  async function tried({ password = PASSWORD, damage = (file: Buffer) => file, java = true } = {}): Promise<number> {
+  async function runRestoreTest({
+    password = PASSWORD,
+    damage = (file: Buffer) => file,
+    java = true,
+  } = {}): Promise<number> {
     await engine.make(join(folder, 'data'));
     const [name] = readdirSync(join(folder, 'data')).filter((file) => file.startsWith('tessera.'));
     const database = damage(readFileSync(join(folder, 'data', name!)));
@@ -139,27 +143,27 @@ describe.each([standIn, h2])('the restore test of an embedded database with $nam
     const here = script.replaceAll(backupPaths.scratch, scratch).replace('/tessera/lib', engine.jars);
     const path = java ? `${join(folder, 'bin')}:${process.env.PATH}` : join(folder, 'bin');
     expect(spawnSync('/bin/sh', ['-c', here], { env: { PATH: path } }).status).toBe(0);
-    return judgeDatabase(scratch, 'box');
+    return evaluateDatabase(scratch, 'box');
   }
 
-  it.skipIf(!engine.there)('opens the database with the backed-up password and counts its rows', async () => {
-    expect(await tried()).toBe(ROWS);
+  it.skipIf(!engine.available)('opens the database with the backed-up password and counts its rows', async () => {
+    expect(await runRestoreTest()).toBe(ROWS);
     expect(readdirSync(scratch)).toEqual([]);
   });
 
-  it.skipIf(!engine.there)('fails with RestoreFailed for a wrong password', async () => {
+  it.skipIf(!engine.available)('fails with RestoreFailed for a wrong password', async () => {
     const wrong = { reason: 'RestoreFailed', message: expect.stringContaining('Wrong user name or password') };
-    await expect(tried({ password: 'another' })).rejects.toMatchObject(wrong);
+    await expect(runRestoreTest({ password: 'another' })).rejects.toMatchObject(wrong);
   });
 
-  it.skipIf(!engine.there)('fails with RestoreFailed for a damaged database', async () => {
+  it.skipIf(!engine.available)('fails with RestoreFailed for a damaged database', async () => {
     const damage = (file: Buffer) => Buffer.from(file).fill(0, file.length / 8);
-    await expect(tried({ damage })).rejects.toMatchObject({ reason: 'RestoreFailed' });
+    await expect(runRestoreTest({ damage })).rejects.toMatchObject({ reason: 'RestoreFailed' });
   });
 
-  it.skipIf(!engine.there)('fails with BackupFailed, not RestoreFailed, when the image has no Java', async () => {
+  it.skipIf(!engine.available)('fails with BackupFailed, not RestoreFailed, when the image has no Java', async () => {
     const untried = { reason: 'BackupFailed', message: expect.stringMatching(/Java.*H2/) };
-    await expect(tried({ java: false })).rejects.toMatchObject(untried);
+    await expect(runRestoreTest({ java: false })).rejects.toMatchObject(untried);
   });
 });
 
@@ -170,7 +174,7 @@ it.each([
     /^(?!.*Secret).*box.*missing/,
   ],
   ['the password', { 'databases/tessera-box/tessera.mv.db': 'H:2,' }, /box-database .*missing/],
-])('the restore test of an embedded database fails when the archive lacks %s', async (_, contents, words) => {
+])('the restore test of an embedded database fails when the archive lacks %s', async (_, contents, pattern) => {
   const identity = await generateX25519Identity();
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
   const files = async function* (): AsyncGenerator<ArchiveFile> {
@@ -179,18 +183,18 @@ it.each([
   };
   const archive = writeArchive(files(), [await identityToRecipient(identity)], new Date());
   const unpacked = unpackDatabases(archive, ['box'], [identity], scratch);
-  await expect(unpacked).rejects.toMatchObject({ reason: 'RestoreFailed', message: expect.stringMatching(words) });
+  await expect(unpacked).rejects.toMatchObject({ reason: 'RestoreFailed', message: expect.stringMatching(pattern) });
   rmSync(scratch, { recursive: true });
 });
 
 it.each([
   ['no tables, as in a newly created database', 'CREATE USER IF NOT EXISTS "SA";', /no tables/],
   ['fewer rows than it counts', '-- 2 +/- SELECT COUNT(*) FROM PUBLIC.T;\nINSERT INTO T VALUES(1);', /\b2 rows.* 1\b/],
-])('the restore test of an embedded database fails when H2 dumps %s', async (_, sql, words) => {
+])('the restore test of an embedded database fails when H2 dumps %s', async (_, sql, pattern) => {
   const scratch = mkdtempSync(join(tmpdir(), 'quorum-embedded-trial-'));
   mkdirSync(join(scratch, 'box'));
   writeFileSync(join(scratch, 'box', 'exit'), '0\n');
   writeFileSync(join(scratch, 'box', 'rows.sql.gz'), gzipSync(sql));
-  await expect(judgeDatabase(scratch, 'box')).rejects.toThrow(words);
+  await expect(evaluateDatabase(scratch, 'box')).rejects.toThrow(pattern);
   rmSync(scratch, { recursive: true });
 });

@@ -33,7 +33,7 @@ const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import
 const CLIENTS = 8;
 /** Acknowledged requests in each phase of a failover. */
 const PHASE = 30;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const receiver = `0x${'b1'.repeat(20)}`;
 const geth = process.env.GOQUORUM_BIN;
 const nightly = process.env.QUORUM_NIGHTLY === '1';
@@ -121,7 +121,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
         gateways.push({ port, ops, process: child });
       }
       const pin = readFileSync(token.pinFile, 'utf8').trim();
-      user = (await TestUsers.begin(gateways[0]!.port, pki, issuer.token, pin)).administrator;
+      user = (await TestUsers.bootstrap(gateways[0]!.port, pki, issuer.token, pin)).administrator;
       acknowledged.set(requests, await send(requests++, 1));
     }, 240_000);
 
@@ -143,7 +143,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
      * Repeats the request with its idempotency key, alternating between the gateways, while the errors are retryable.
      */
     async function send(number: number, first: number): Promise<string> {
-      const deadline = performance.now() + PATIENCE_MS;
+      const deadline = performance.now() + TIMEOUT_MS;
       for (let attempt = first; ; attempt += 1) {
         const { result, error } = (await ask(number, attempt % 2)) ?? {};
         if (result !== undefined) return result;
@@ -170,7 +170,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
 
     async function morePass(): Promise<void> {
       const enough = acknowledged.size + PHASE;
-      await until(() => acknowledged.size >= enough, PATIENCE_MS);
+      await until(() => acknowledged.size >= enough, TIMEOUT_MS);
     }
 
     async function setStandbys(names: string): Promise<void> {
@@ -200,7 +200,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       const numbers = [...acknowledged.keys()].sort((a, b) => a - b);
       for (const number of numbers.slice(from)) expect(await send(number, number + 1)).toBe(acknowledged.get(number));
       const count = async (block: string) => Number(await chain.send('eth_getTransactionCount', [address(), block]));
-      await until(async () => (await count('latest')) >= Math.max(await count('pending'), numbers.length), PATIENCE_MS);
+      await until(async () => (await count('latest')) >= Math.max(await count('pending'), numbers.length), TIMEOUT_MS);
       const mined: [number, string][] = [];
       for (let block = Number(await chain.send('eth_blockNumber', [])); block > 0; block -= 1) {
         const { transactions } = await chain.send('eth_getBlockByNumber', [toQuantity(block), true]);
@@ -260,7 +260,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
         endpoint.target = replica.config.port;
         const [number, hash] = lost.findLast(([number]) => number % 2 === 1)!;
         const checked = `SELECT 1 FROM gateways WHERE checked_at > pg_postmaster_start_time() AND name = 'alpha-member'`;
-        await until(async () => (await replica.sql(checked, 'managed')).length > 0, PATIENCE_MS);
+        await until(async () => (await replica.sql(checked, 'managed')).length > 0, TIMEOUT_MS);
         const early = await ask(number, 0).finally(() => gateways[1]!.process.kill('SIGCONT'));
         expect(early?.result ?? early?.error?.data.reason).toBeOneOf([hash, 'database_unavailable']);
         await morePass();

@@ -6,10 +6,14 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { query } from '@quorum-operator/cli/query.ts';
-import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import {
+  LEDGER_QUERIES,
+  type LedgerQueryName,
+  type LedgerQueryResult,
+} from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -24,7 +28,7 @@ import { SealedChain } from '@quorum-operator/signer-sidecar/test/ledger/sealed-
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type LogqlAnswer, logql } from '../../fixtures/logql/logql.ts';
+import { type LogqlResult, logql } from '../../fixtures/logql/logql.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 const networks = {
@@ -41,11 +45,11 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
   const folder = mkdtempSync(join(tmpdir(), 'ledger-agreement-'));
   const texts: string[] = [];
   let [since, until_] = [new Date(0), new Date()];
-  const logged = new Map<Question, LogqlAnswer>();
+  const logged = new Map<LedgerQueryName, LogqlResult>();
   let network: Network;
   let pki: TestPki;
   let store: EmbeddedStore;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
 
   beforeAll(async () => {
     network = (await start()) as Network;
@@ -56,11 +60,11 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
     const absent = network.nodes[3]!;
     await network.until('block 1', 60, async () => (await network.blockNumber(node)) >= 1);
     await network.stop(absent, 'SIGTERM'); // Causes round changes.
-    const seen = await network.blockNumber(node);
+    const stoppedAt = await network.blockNumber(node);
     await network.until(
       'four blocks without the fourth validator',
       180,
-      async () => (await network.blockNumber(node)) >= seen + 4,
+      async () => (await network.blockNumber(node)) >= stoppedAt + 4,
     );
     await network.run(absent);
     await network.until('block 3, and four peers', 120, async () => {
@@ -87,26 +91,27 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
       ledger: { membersFile: join(folder, 'members.json') },
       signer: testSigner(hsm.account),
     });
-    door = await startDoor(config, silent, {
+    gateway = await startGateway(config, silent, {
       hsm,
       store,
       ledgerOutput: { write: async (lines) => void texts.push(...lines) },
     });
     await load(node);
-    for (const question of QUESTIONS) logged.set(question, logql(texts, example(question), { since, until: until_ }));
+    for (const question of LEDGER_QUERIES)
+      logged.set(question, logql(texts, example(question), { since, until: until_ }));
   }, 900_000);
 
   /** Sends the known load, then stops a member. */
   async function load(node: Network['nodes'][0]): Promise<void> {
     await sendKnownLoad(network, { alice, bob, carol });
-    const saidOf = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;
-    await until(() => saidOf('peer_connected') >= 4, 120_000);
+    const countEvents = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;
+    await until(() => countEvents('peer_connected') >= 4, 120_000);
     await network.stop(network.nodes[4]!, 'SIGTERM');
-    await until(() => saidOf('peer_lost') > 0, 120_000);
+    await until(() => countEvents('peer_lost') > 0, 120_000);
     // End the range in the past, so that it does not change between two queries.
     const end = (await network.blockNumber(node)) + 3;
     const observed = async () =>
-      Number((await door.metrics.registry.getSingleMetric('quorum_ledger_block')!.get()).values[0]?.value);
+      Number((await gateway.metrics.registry.getSingleMetric('quorum_ledger_block')!.get()).values[0]?.value);
     await until(async () => (await observed()) > end, 180_000);
     const timeOf = async (block: number) => {
       const { timestamp } = await network.call<{ timestamp: string }>(node, 'eth_getBlockByNumber', [
@@ -120,13 +125,13 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
   }
 
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await network?.remove();
     pki?.remove();
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function cli(question: string, more: string[] = [], tokenFile = 'token'): Promise<Answer> {
+  async function cli(question: string, more: string[] = [], tokenFile = 'token'): Promise<LedgerQueryResult> {
     let printed = '';
     const write = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
       printed += text;
@@ -136,7 +141,7 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
       const file = (name: string) => join(folder, name);
       const where = [
         '--url',
-        `https://localhost:${door.ports.door}`,
+        `https://localhost:${gateway.ports.door}`,
         '--ca-file',
         file('ca.crt'),
         '--token-file',
@@ -150,9 +155,9 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
     }
   }
 
-  const sql = (question: Question) =>
+  const sql = (question: LedgerQueryName) =>
     store.query<Record<string, unknown>>(`SELECT * FROM ledger_${question}_between($1, $2)`, [since, until_]);
-  const example = (question: Question) => {
+  const example = (question: LedgerQueryName) => {
     const text = readFileSync(join(import.meta.dirname, '../../../docs/logging.md'), 'utf8');
     return new RegExp(`^# ${question}\n(.+)$`, 'm').exec(text.slice(text.indexOf('```logql')))![1]!;
   };
@@ -248,7 +253,7 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
   });
 
   describe('the documented LogQL examples', () => {
-    const samples = (question: Question, label: string, only: Record<string, string> = {}) =>
+    const samples = (question: LedgerQueryName, label: string, only: Record<string, string> = {}) =>
       Object.fromEntries(
         logged
           .get(question)!

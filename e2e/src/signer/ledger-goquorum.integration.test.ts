@@ -35,12 +35,12 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
           network.nodes.map(({ key }) => key.address.toLowerCase()).sort(),
         );
         if (number === 0) continue;
-        const told = (await chain.call('istanbul_getSignersFromBlock', [hexOf(number)])) as {
+        const reported = (await chain.call('istanbul_getSignersFromBlock', [hexOf(number)])) as {
           Author: string;
           Committers: string[];
         };
-        expect(sealing.proposer).toBe(told.Author.toLowerCase());
-        expect([...sealing.committers].sort()).toEqual(told.Committers.map((one) => one.toLowerCase()).sort());
+        expect(sealing.proposer).toBe(reported.Author.toLowerCase());
+        expect([...sealing.committers].sort()).toEqual(reported.Committers.map((one) => one.toLowerCase()).sort());
         expect(sealing.committers.length).toBeGreaterThanOrEqual(3);
       }
     });

@@ -5,7 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -18,7 +18,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ask, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
+import { callRpc, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
 
 const log = pino({ level: 'silent' });
@@ -35,9 +35,9 @@ describe("private transactions through an organization's gateways", () => {
   let pki: TestPki;
   let store: EmbeddedStore;
   let bearer: string;
-  let ofMember: RunningDoor;
-  let ofValidator: RunningDoor;
-  let ofSigner: RunningDoor;
+  let memberGateway: RunningGateway;
+  let validatorGateway: RunningGateway;
+  let signerGateway: RunningGateway;
 
   beforeAll(async () => {
     [network, tessera, pki] = await Promise.all([TestNetwork.create(1, 1), LocalTessera.start(), TestPki.create()]);
@@ -59,7 +59,7 @@ describe("private transactions through an organization's gateways", () => {
     });
     const signer = testSigner({ name: 'default', address, keyId: hsm.account.keyId });
     const open = (name: string, role: 'Member' | 'Validator' | 'Signer', changes: object, signs: boolean) =>
-      startDoor(
+      startGateway(
         testConfig(pki, {
           node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role },
           issuers: issuer.config,
@@ -67,41 +67,48 @@ describe("private transactions through an organization's gateways", () => {
           ...(signs ? { signer } : {}),
         }),
         log,
-        { lookMs: 200, ...(signs ? { hsm, store } : {}) },
+        { pollMs: 200, ...(signs ? { hsm, store } : {}) },
       );
-    const manager = { name: tessera.name, url: tessera.url, tls: tessera.tls };
+    const tesseraConfig = { name: tessera.name, url: tessera.url, tls: tessera.tls };
     // The member's gateway does not sign, so every success here comes from forwarding.
-    ofMember = await open('alpha-member', 'Member', { upstream: at(member), tessera: manager }, false);
-    const doors = [{ name: 'alpha-member', url: `https://localhost:${ofMember.ports.door}`, tessera: tessera.name }];
-    writeFileSync(pki.file('doors.json'), JSON.stringify({ doors }));
-    const doorsFile = pki.file('doors.json');
-    ofValidator = await open('alpha-validator', 'Validator', { upstream: at(validator), doorsFile }, true);
-    ofSigner = await open('alpha-signer', 'Signer', { upstream: null, doorsFile }, true);
-    for (const door of [ofValidator, ofSigner]) {
+    memberGateway = await open('alpha-member', 'Member', { upstream: at(member), tessera: tesseraConfig }, false);
+    const gateways = [
+      { name: 'alpha-member', url: `https://localhost:${memberGateway.ports.door}`, tessera: tessera.name },
+    ];
+    writeFileSync(pki.file('doors.json'), JSON.stringify({ doors: gateways }));
+    const gatewaysFile = pki.file('doors.json');
+    validatorGateway = await open(
+      'alpha-validator',
+      'Validator',
+      { upstream: at(validator), doorsFile: gatewaysFile },
+      true,
+    );
+    signerGateway = await open('alpha-signer', 'Signer', { upstream: null, doorsFile: gatewaysFile }, true);
+    for (const gateway of [validatorGateway, signerGateway]) {
       await until(
-        async () => (await asked(door, 'eth_signTransaction', { data: '0x01', nonce: '0x0' })).result,
+        async () => (await callWithTransaction(gateway, 'eth_signTransaction', { data: '0x01', nonce: '0x0' })).result,
         30_000,
       );
     }
   });
 
   afterAll(async () => {
-    for (const door of [ofSigner, ofValidator, ofMember]) await door?.stop();
+    for (const gateway of [signerGateway, validatorGateway, memberGateway]) await gateway?.stop();
     await store?.close();
     await network?.destroy();
     tessera?.remove();
     pki?.remove();
   });
 
-  const call = async (door: RunningDoor, method: string, params: unknown[]) =>
-    (await post(door.ports.door, pki, rpc(method, params), { token: bearer })).body;
-  const asked = (door: RunningDoor, method: string, fields: object) =>
-    call(door, method, [{ from: address, to: receiver, gas: '0x186a0', ...fields }]);
+  const call = async (gateway: RunningGateway, method: string, params: unknown[]) =>
+    (await post(gateway.ports.door, pki, rpc(method, params), { token: bearer })).body;
+  const callWithTransaction = (gateway: RunningGateway, method: string, fields: object) =>
+    call(gateway, method, [{ from: address, to: receiver, gas: '0x186a0', ...fields }]);
 
   async function digestOf(hash: string): Promise<string> {
     let input: string | undefined;
     await until(async () => {
-      const { result } = await ask<{ input: string; blockNumber: string | null } | null>(
+      const { result } = await callRpc<{ input: string; blockNumber: string | null } | null>(
         validator,
         'eth_getTransactionByHash',
         [hash],
@@ -113,17 +120,20 @@ describe("private transactions through an organization's gateways", () => {
   }
 
   test.each([
-    ["a validator's gateway", () => ofValidator],
-    ['a signer without a node', () => ofSigner],
+    ["a validator's gateway", () => validatorGateway],
+    ['a signer without a node', () => signerGateway],
   ])(
     '%s forwards the payload and the transaction to the member',
-    async (name, door) => {
+    async (name, gateway) => {
       const secret = hex(`a secret at ${name}`);
-      const { result, error } = await asked(door(), 'eth_sendTransaction', { input: secret, privateFor: [] });
+      const { result, error } = await callWithTransaction(gateway(), 'eth_sendTransaction', {
+        input: secret,
+        privateFor: [],
+      });
       expect(error).toBeUndefined();
       const digest = await digestOf(result);
       expect(digest).toHaveLength(2 + 128);
-      expect((await ask(member, 'eth_getQuorumPayload', [digest])).result).toBe(secret);
+      expect((await callRpc(member, 'eth_getQuorumPayload', [digest])).result).toBe(secret);
       const [row] = await store.query<{ private_args: string }>(
         'SELECT private_args FROM transactions WHERE hash = $1',
         [result],
@@ -134,21 +144,21 @@ describe("private transactions through an organization's gateways", () => {
   );
 
   test('a signer without a node also serves public transactions and reads', async () => {
-    const { result, error } = await asked(ofSigner, 'eth_sendTransaction', { data: '0x02' });
+    const { result, error } = await callWithTransaction(signerGateway, 'eth_sendTransaction', { data: '0x02' });
     expect(error).toBeUndefined();
     expect(await digestOf(result)).toBe('0x02');
-    expect((await call(ofSigner, 'eth_blockNumber', [])).result).toMatch(/^0x/);
+    expect((await call(signerGateway, 'eth_blockNumber', [])).result).toMatch(/^0x/);
   });
 
   test("forwards a raw private transaction only if the member's Tessera knows its digest", async () => {
-    const nonce = (await ask<string>(validator, 'eth_getTransactionCount', [address, 'latest'])).result;
+    const nonce = (await callRpc<string>(validator, 'eth_getTransactionCount', [address, 'latest'])).result;
     const fields = { data: hex('signed elsewhere'), privateFor: [], gasPrice: '0x0' };
-    const { result: raw } = await asked(ofValidator, 'eth_signTransaction', { ...fields, nonce });
-    const sent = await call(ofValidator, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
+    const { result: raw } = await callWithTransaction(validatorGateway, 'eth_signTransaction', { ...fields, nonce });
+    const sent = await call(validatorGateway, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
     expect(sent.error).toBeUndefined();
     const digest = await digestOf(sent.result);
     const forged = (raw as string).replace(digest.slice(2), 'ab'.repeat(64));
-    const refused = await call(ofValidator, 'eth_sendRawPrivateTransaction', [forged, { privateFor: [] }]);
+    const refused = await call(validatorGateway, 'eth_sendRawPrivateTransaction', [forged, { privateFor: [] }]);
     expect(refused.error).toMatchObject({ code: -32602, data: { reason: 'private_refused' } });
   });
 
@@ -156,21 +166,30 @@ describe("private transactions through an organization's gateways", () => {
     const next = async () => Number((await store.query<{ next: string }>('SELECT next FROM nonces'))[0]?.next);
     const before = await next();
     tessera.stop();
-    const { error } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x03', privateFor: [] });
+    const { error } = await callWithTransaction(validatorGateway, 'eth_sendTransaction', {
+      data: '0x03',
+      privateFor: [],
+    });
     expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true, action: expect.any(String) });
     expect(await next()).toBe(before);
     await tessera.run();
-    const { result } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x03', privateFor: [] });
+    const { result } = await callWithTransaction(validatorGateway, 'eth_sendTransaction', {
+      data: '0x03',
+      privateFor: [],
+    });
     expect(await digestOf(result)).toHaveLength(2 + 128);
   });
 
   test('refuses an unknown recipient, and mines the next transaction', async () => {
     const { x = '' } = generateKeyPairSync('x25519').publicKey.export({ format: 'jwk' });
-    const stranger = Buffer.from(x, 'base64url').toString('base64');
-    const { error } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x04', privateFor: [stranger] });
-    expect(error.message).toContain(`Recipient not found for key: ${stranger}`);
+    const unknownKey = Buffer.from(x, 'base64url').toString('base64');
+    const { error } = await callWithTransaction(validatorGateway, 'eth_sendTransaction', {
+      data: '0x04',
+      privateFor: [unknownKey],
+    });
+    expect(error.message).toContain(`Recipient not found for key: ${unknownKey}`);
     expect(error.data).toMatchObject({ reason: 'recipient_unavailable', retryable: true, action: expect.any(String) });
-    const { result } = await asked(ofValidator, 'eth_sendTransaction', { data: '0x05' });
+    const { result } = await callWithTransaction(validatorGateway, 'eth_sendTransaction', { data: '0x05' });
     expect(await digestOf(result)).toBe('0x05');
   });
 });

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -81,7 +81,7 @@ export class PrivateOrganization {
   issuer!: Awaited<ReturnType<typeof makeIssuer>>;
   tesseras!: [LocalTessera, LocalTessera];
   #network!: Network;
-  readonly #gateways = new Map<GatewayName, RunningDoor>();
+  readonly #gateways = new Map<GatewayName, RunningGateway>();
 
   /** @param binary path of real GoQuorum. If undefined, the stand-in runs. */
   static async start(binary: string | undefined): Promise<PrivateOrganization> {
@@ -109,10 +109,10 @@ export class PrivateOrganization {
   /** Writes each gateway's list of the organization's other nodes, as the operator does. */
   listNodes(nodes: readonly NodeName[]): void {
     for (const reader of [...NODES, 'deployment']) {
-      const doors = nodes
+      const gateways = nodes
         .filter((name) => name !== reader)
         .map((name) => ({ name, url: `https://localhost:${this.ports[name]}`, tessera: this.#tesseraOf(name)?.name }));
-      writeFileSync(this.pki.file(`${reader}.json`), JSON.stringify({ doors }));
+      writeFileSync(this.pki.file(`${reader}.json`), JSON.stringify({ doors: gateways }));
     }
   }
 
@@ -139,7 +139,7 @@ export class PrivateOrganization {
     config.listen.door.port = this.ports[name];
     const ledgerOutput = { write: async (lines: readonly string[]) => void this.ledgerLines.push(...lines) };
     const ledger = name === 'validator' ? { ledgerOutput } : { ledger: false as const };
-    const gateway = await startDoor(config, log, { hsm: this.hsm, store: this.store, lookMs: 200, ...ledger });
+    const gateway = await startGateway(config, log, { hsm: this.hsm, store: this.store, pollMs: 200, ...ledger });
     this.#gateways.set(name, gateway);
   }
 

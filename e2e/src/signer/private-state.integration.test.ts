@@ -21,7 +21,7 @@ const receiver = `0x${'cc'.repeat(20)}`;
 const transferData = erc20.encodeFunctionData('transfer', [receiver, 1]);
 const UNAVAILABLE = { reason: 'private_state_unavailable', retryable: true };
 const GATEWAYS = ['member', 'validator', 'deployment'] as const;
-const patient = { timeout: 60_000, interval: 200 };
+const pollOptions = { timeout: 60_000, interval: 200 };
 
 for (const [name, program] of [
   ['the stand-in', undefined],
@@ -135,7 +135,7 @@ for (const [name, program] of [
 
     test.each(GATEWAYS)('the %s gateway reports the stored outcome as reverted', async (gateway) => {
       const read = async () => (await get(gateway, `/v1/transactions/${failed}`)).body;
-      await expect.poll(read, patient).toMatchObject({ state: 'mined' });
+      await expect.poll(read, pollOptions).toMatchObject({ state: 'mined' });
       expect(await read()).toMatchObject({ receipt: { status: 'reverted' } });
     });
 
@@ -152,7 +152,7 @@ for (const [name, program] of [
       await storeWrongOutcome();
       const stored = () =>
         organization.store.query('SELECT receipt_status FROM transactions WHERE hash = $1', [failed]);
-      await expect.poll(stored, patient).toEqual([{ receipt_status: 0 }]);
+      await expect.poll(stored, pollOptions).toEqual([{ receipt_status: 0 }]);
     });
 
     const ledgerRow = async (hash: string) => {
@@ -165,7 +165,7 @@ for (const [name, program] of [
 
     test("the ledger has the party's outcome, and corrects a wrongly stored one", async () => {
       const right = { status: 0, contract: null, miscounted: 0 };
-      await expect.poll(() => ledgerRow(failed), patient).toEqual(right);
+      await expect.poll(() => ledgerRow(failed), pollOptions).toEqual(right);
       // The first line has status null if the party was slow to import the block.
       expect(ledgerLines(failed).map(({ status }) => status)).toBeOneOf([[0], [null, 0]]);
       await organization.store.query(
@@ -174,7 +174,7 @@ for (const [name, program] of [
          UPDATE ledger_blocks SET failed = failed - 1, contracts = contracts + 1 WHERE block IN (SELECT block FROM wrong)`,
         [failed, receiver],
       );
-      await expect.poll(() => ledgerRow(failed), patient).toEqual(right);
+      await expect.poll(() => ledgerRow(failed), pollOptions).toEqual(right);
       expect(ledgerLines(failed).at(-1)).toMatchObject({ event: 'outcome', status: 0, contract: null });
     });
 
@@ -214,7 +214,7 @@ for (const [name, program] of [
         const { v, input } = await atNode('validator', 'eth_getTransactionByHash', body.hash);
         expect(v).toMatch(/^0x2[56]$/);
         expect(input).not.toContain(receiver.slice(2));
-        await expect.poll(socket.events, patient).toMatchObject([{ transactionHash: body.hash }]);
+        await expect.poll(socket.events, pollOptions).toMatchObject([{ transactionHash: body.hash }]);
         expect((await socket.call('eth_unsubscribe', subscription)).result).toBe(true);
         socket.close();
       },
@@ -302,11 +302,11 @@ for (const [name, program] of [
         `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('rescan', $1, $1)`,
         [block],
       );
-      await expect.poll(() => ledgerRow(failed), patient).toEqual({ status: null, contract: null, miscounted: 0 });
+      await expect.poll(() => ledgerRow(failed), pollOptions).toEqual({ status: null, contract: null, miscounted: 0 });
       await organization.startNode('member');
-      await expect.poll(() => ledgerRow(failed), patient).toEqual({ status: 0, contract: null, miscounted: 0 });
+      await expect.poll(() => ledgerRow(failed), pollOptions).toEqual({ status: 0, contract: null, miscounted: 0 });
       const read = async () => (await get('validator', `/v1/transactions/${failed}`)).body;
-      await expect.poll(read, patient).toMatchObject({ receipt: { status: 'reverted' } });
+      await expect.poll(read, pollOptions).toMatchObject({ receipt: { status: 'reverted' } });
     });
 
     describe('with a second Tessera in the organization', () => {
@@ -355,7 +355,7 @@ for (const [name, program] of [
         const { contractAddress } = await mined('member', { data: tokenCreation(from, 7n), privateFor });
         const balance = async (token: string) =>
           (await ask('deployment', 'eth_call', balanceCall(token), 'latest')).result;
-        await expect.poll(async () => Number(await balance(contractAddress)), patient).toBe(7);
+        await expect.poll(async () => Number(await balance(contractAddress)), pollOptions).toBe(7);
         expect(await balance(publicToken)).toBe(
           await atNode('validator', 'eth_call', balanceCall(publicToken), 'latest'),
         );

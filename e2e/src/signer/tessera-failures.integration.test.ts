@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
-import { otherManager } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
+import { peerTessera } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
 import { q2tRelay } from '@quorum-operator/signer-sidecar/server/companion/q2t-relay.ts';
 import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { Wallet } from 'ethers';
@@ -18,7 +18,7 @@ import { type GatewayName, type NodeName, PrivateOrganization } from './private-
 const binary = process.env.GOQUORUM_BIN;
 const PAYLOAD = '0x60006000f3';
 const MARKER = `0x${'7a'.padStart(40, '0')}`;
-const patient = { timeout: 60_000, interval: 200 };
+const pollOptions = { timeout: 60_000, interval: 200 };
 const base64 = (hex: string): string => Buffer.from(hex.slice(2), 'hex').toString('base64');
 
 for (const [name, program] of [
@@ -106,7 +106,7 @@ for (const [name, program] of [
       await until(async () => (await ask('eth_signTransaction', { from, to: from, nonce: '0x0' })).result);
       await organization.stopNode('second');
       sent = await mined({ data: PAYLOAD, privateFor: [organization.tesseras[1].publicKey] });
-      const key = await tessera.running!.manager.send(base64(PAYLOAD), tessera.publicKey, []);
+      const key = await tessera.running!.payloads.send(base64(PAYLOAD), tessera.publicKey, []);
       digest = `0x${Buffer.from(key, 'base64').toString('hex')}`;
       carrier = (await mined({ to: `0x${'cc'.repeat(20)}`, data: digest })).hash;
     }, 240_000);
@@ -135,7 +135,7 @@ for (const [name, program] of [
     });
 
     test("counts payloads against the request's response size limit", async () => {
-      const key = await tessera.running!.manager.send(
+      const key = await tessera.running!.payloads.send(
         Buffer.alloc(2 ** 20, 1).toString('base64'),
         tessera.publicKey,
         [],
@@ -156,7 +156,7 @@ for (const [name, program] of [
       for (const key of keys) {
         writeFileSync(organization.pki.file(SENDERS_FILE), JSON.stringify({ [tessera.name]: key }));
         const { input } = await mined({ data: PAYLOAD, privateFor: [] });
-        expect((await tessera.running!.manager.receive(base64(input), false)).senderKey).toBe(key);
+        expect((await tessera.running!.payloads.receive(base64(input), false)).senderKey).toBe(key);
       }
     });
 
@@ -179,7 +179,7 @@ for (const [name, program] of [
     test("the relay turns only a forgotten key's payloads into 404, and admits only nodes", async () => {
       const path = `/transaction/${encodeURIComponent(base64(digest))}?isRaw=false`;
       const as = (client: LocalTessera) =>
-        otherManager(
+        peerTessera(
           tessera.url,
           () => clientTls(client),
           () => [pem(tessera.tls.caFile)],
@@ -199,7 +199,7 @@ for (const [name, program] of [
       await relayed(second, [second.publicKey]);
       await organization.startNode('second');
       const head = () => atNode('second', 'eth_blockNumber').then(Number, () => 0);
-      await expect.poll(head, patient).toBeGreaterThan(Number(sent.blockNumber));
+      await expect.poll(head, pollOptions).toBeGreaterThan(Number(sent.blockNumber));
     });
   });
 }

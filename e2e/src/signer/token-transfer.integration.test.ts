@@ -3,7 +3,7 @@
  * mined ERC-20 transfer.
  */
 import { readFileSync, rmSync } from 'node:fs';
-import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
   CHAIN_ID,
@@ -55,9 +55,14 @@ async function expectTransfer(url: string): Promise<void> {
   });
   const signer = { ...tokenSigner(hsm), database: postgres.config };
   const config = testConfig(pki, { issuers: issuer.config, upstream: { http: url }, signer });
-  const gateway = await startDoor(config, pino({ level: 'silent' }));
+  const gateway = await startGateway(config, pino({ level: 'silent' }));
   onTestFinished(() => gateway.stop());
-  const users = await TestUsers.begin(gateway.ports.door, pki, issuer.token, readFileSync(hsm.pinFile, 'utf8').trim());
+  const users = await TestUsers.bootstrap(
+    gateway.ports.door,
+    pki,
+    issuer.token,
+    readFileSync(hsm.pinFile, 'utf8').trim(),
+  );
   const alice = await users.enrol('alice');
 
   const account = getAddress(hsm.record.keys[0]!.address);

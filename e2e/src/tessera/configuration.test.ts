@@ -1,4 +1,4 @@
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
 import {
   MEMBERS_PASSWORD,
@@ -16,10 +16,10 @@ test('the stand-in refuses a misspelt field in the generated configuration', () 
 });
 
 test('the truststore holds both member CAs when they have the same name', async () => {
-  const of = () => createAuthority({ commonName: 'CA', now: new Date(), days: 1 });
-  const authorities = [(await of()).certificatePem, (await of()).certificatePem];
-  const observation = observe({ authorities: { ...observe().authorities, members: authorities.join('') } });
+  const newCa = () => createCa({ commonName: 'CA', now: new Date(), days: 1 });
+  const cas = [(await newCa()).certificatePem, (await newCa()).certificatePem];
+  const observation = observe({ caBundles: { ...observe().caBundles, members: cas.join('') } });
   const store = Buffer.from(configSecret(frameOf(observation), planOf(observation)).data!['members.jks']!, 'base64');
   const trusted = readTrustStore(store, MEMBERS_PASSWORD);
-  expect(trusted.map((pem) => pem.trim())).toEqual(authorities.map((pem) => pem.trim()));
+  expect(trusted.map((pem) => pem.trim())).toEqual(cas.map((pem) => pem.trim()));
 });

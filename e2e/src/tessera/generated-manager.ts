@@ -9,7 +9,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
 import { tesseraContainer } from '@quorum-operator/operator/controllers/tessera-node/build/containers.ts';
@@ -19,10 +19,10 @@ import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-
 import { hostNames, peerUrl, type TesseraFrame } from '@quorum-operator/operator/domain/tessera/frame.ts';
 import { encryptProperty } from '@quorum-operator/signer-sidecar/domain/unsealing/jasypt.ts';
 import {
-  type Ask,
-  managerBySocket,
-  otherManager,
-  ownManager,
+  localTessera,
+  peerTessera,
+  type SendRequest,
+  tesseraBySocket,
 } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
 import { Introductions } from '@quorum-operator/signer-sidecar/server/companion/introductions.ts';
 import { P2p } from '@quorum-operator/signer-sidecar/server/companion/p2p.ts';
@@ -33,14 +33,14 @@ const now = new Date();
 const KEY = 'default';
 const base64 = (text = '') => Buffer.from(text, 'base64url').toString('base64');
 
-export class GeneratedManager {
+export class GeneratedTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-generated-'));
   readonly publicKey: string;
   readonly #frame: TesseraFrame;
   readonly #command: readonly string[];
   readonly #ports = { p2p: 0, q2t: 0 };
-  #authority!: Authority;
-  #nodes!: Authority;
+  #ca!: Ca;
+  #nodesCa!: Ca;
   #own!: { cert: string; key: string };
   #node!: { cert: string; key: string };
   #env: Record<string, string> = {};
@@ -75,11 +75,11 @@ export class GeneratedManager {
    * Prepares one Tessera per organization, configured as peers.
    * @param command the program, to which `-configfile FILE` is appended
    */
-  static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedManager[]> {
-    const managers = organizations.map((organization) => new GeneratedManager(organization, command));
-    for (const manager of managers) await manager.#makeCertificates();
-    for (const manager of managers) manager.#configure(managers);
-    return managers;
+  static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedTessera[]> {
+    const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command));
+    for (const tessera of tesseras) await tessera.#createCertificates();
+    for (const tessera of tesseras) tessera.#configure(tesseras);
+    return tesseras;
   }
 
   start(): void {
@@ -108,7 +108,7 @@ export class GeneratedManager {
 
   /** Client for the ThirdParty socket, as the Tessera sidecar uses it. */
   get thirdParty(): Tessera {
-    return new Tessera(managerBySocket(this.socket));
+    return new Tessera(tesseraBySocket(this.socket));
   }
 
   get socket(): string {
@@ -116,27 +116,27 @@ export class GeneratedManager {
   }
 
   get p2p(): P2p {
-    return new P2p(ownManager(`https://127.0.0.1:${this.#ports.p2p}`, () => this.#own));
+    return new P2p(localTessera(`https://127.0.0.1:${this.#ports.p2p}`, () => this.#own));
   }
 
-  introductions(others: readonly GeneratedManager[]): Introductions {
+  introductions(others: readonly GeneratedTessera[]): Introductions {
     const peers = others.map((other) => ({ name: other.#frame.name, url: other.#peerUrl }));
-    const authorities = others.map((other) => other.#authority.certificatePem);
+    const cas = others.map((other) => other.#ca.certificatePem);
     const ask = (url: string) =>
-      otherManager(
+      peerTessera(
         url,
         () => this.#own,
-        () => authorities,
+        () => cas,
       );
-    return new Introductions({ peers, p2p: this.p2p, ask, log: pino({ level: 'silent' }) });
+    return new Introductions({ peers, p2p: this.p2p, clientFor: ask, log: pino({ level: 'silent' }) });
   }
 
   /** Client for one of Tessera's ports that presents a node's certificate. */
-  asNode(port: 'p2p' | 'q2t' = 'q2t'): Ask {
-    return otherManager(
+  asNode(port: 'p2p' | 'q2t' = 'q2t'): SendRequest {
+    return peerTessera(
       `https://localhost:${this.#ports[port]}`,
       () => this.#node,
-      () => [this.#authority.certificatePem],
+      () => [this.#ca.certificatePem],
     );
   }
 
@@ -149,18 +149,18 @@ export class GeneratedManager {
     return join(this.folder, file);
   }
 
-  async #makeCertificates(): Promise<void> {
+  async #createCertificates(): Promise<void> {
     // All CAs have the same name, as two organizations' own CAs might.
-    this.#authority = await createAuthority({ commonName: 'CA', now, days: 1 });
-    this.#nodes = await createAuthority({ commonName: 'nodes', now, days: 1 });
+    this.#ca = await createCa({ commonName: 'CA', now, days: 1 });
+    this.#nodesCa = await createCa({ commonName: 'nodes', now, days: 1 });
     const subject = { commonName: this.#frame.name, dnsNames: [...hostNames(this.#frame), 'localhost'], now, days: 1 };
     const own = await issueCertificate({
       ...subject,
-      authority: this.#authority,
+      ca: this.#ca,
       usages: ['server', 'client'],
       keyKind: 'rsa',
     });
-    const node = await issueCertificate({ ...subject, authority: this.#nodes, usages: ['client'] });
+    const node = await issueCertificate({ ...subject, ca: this.#nodesCa, usages: ['client'] });
     this.#own = { cert: own.certificatePem, key: own.keyPem };
     this.#node = { cert: node.certificatePem, key: node.keyPem };
     this.#write('tls/tls.crt', own.certificatePem);
@@ -168,21 +168,21 @@ export class GeneratedManager {
     Object.assign(this.#ports, { p2p: await freePort(), q2t: await freePort() });
   }
 
-  #configure(all: readonly GeneratedManager[]): void {
+  #configure(all: readonly GeneratedTessera[]): void {
     const others = all.filter((other) => other !== this);
     const plan: TesseraPlan = {
       peers: others.map((other) => ({ name: other.#frame.name, url: peerUrl(other.#frame) })),
       keys: [{ name: KEY, publicKey: this.publicKey, source: 'secretRef', secretName: 'key' }],
       database: { kind: 'embedded' },
-      memberAuthorities: all.map((one) => one.#authority.certificatePem),
-      nodesAuthority: this.#nodes.certificatePem,
+      memberCas: all.map((one) => one.#ca.certificatePem),
+      nodesCa: this.#nodesCa.certificatePem,
       privacyEnhancements: true,
     };
     const secret = configSecret(this.#frame, plan);
     for (const [file, content] of Object.entries(secret.data!)) {
       this.#write(`config/${file}`, Buffer.from(content, 'base64'));
     }
-    const config = JSON.parse(this.#here(Buffer.from(secret.data!['config.json']!, 'base64').toString(), all));
+    const config = JSON.parse(this.#localize(Buffer.from(secret.data!['config.json']!, 'base64').toString(), all));
     const masterSecret = randomBytes(32).toString('base64url');
     config.jdbc.password = encryptProperty('of the embedded database', masterSecret);
     this.#write('keys/config.json', JSON.stringify(config));
@@ -190,7 +190,7 @@ export class GeneratedManager {
   }
 
   /** Replaces the pod's paths and host names with local ones. */
-  #here(text: string, all: readonly GeneratedManager[]): string {
+  #localize(text: string, all: readonly GeneratedTessera[]): string {
     const paths = {
       [tesseraPaths.config]: 'config',
       [tesseraPaths.tls]: 'tls',

@@ -109,9 +109,9 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
   });
 
   test('make the process exit on out-of-memory without a heap dump', async () => {
-    const withThem = java('full', options, 'fill');
-    const [code] = await once(withThem.child, 'exit');
-    expect([code, withThem.left()]).toEqual([3, []]);
+    const withOptions = java('full', options, 'fill');
+    const [code] = await once(withOptions.child, 'exit');
+    expect([code, withOptions.left()]).toEqual([3, []]);
     const without = java('full-without', ['-XX:+HeapDumpOnOutOfMemoryError'], 'fill');
     await once(without.child, 'exit');
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
@@ -119,20 +119,20 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
 
   test('cannot be overridden by _JAVA_OPTIONS or JAVA_TOOL_OPTIONS', async () => {
     const environment = { _JAVA_OPTIONS: '-XX:+HeapDumpOnOutOfMemoryError', JAVA_TOOL_OPTIONS: '-Dany=1' };
-    const withThem = java('environment', options, 'fill', environment);
-    await once(withThem.child, 'exit');
-    expect([withThem.left(), withThem.output()]).toEqual([[], expect.not.stringContaining('Picked up')]);
+    const withOptions = java('environment', options, 'fill', environment);
+    await once(withOptions.child, 'exit');
+    expect([withOptions.left(), withOptions.output()]).toEqual([[], expect.not.stringContaining('Picked up')]);
     const without = java('environment-without', options, 'fill', environment, 'exec java "$@"');
     await once(without.child, 'exit');
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
   });
 
   test('leave no file after a crash', async () => {
-    const withThem = await waiting('crash', options);
-    withThem.child.kill('SIGSEGV');
-    await once(withThem.child, 'exit');
-    expect(withThem.left()).toEqual([]);
-    expect(withThem.output()).toContain('CreateCoredumpOnCrash turned off');
+    const withOptions = await waiting('crash', options);
+    withOptions.child.kill('SIGSEGV');
+    await once(withOptions.child, 'exit');
+    expect(withOptions.left()).toEqual([]);
+    expect(withOptions.output()).toContain('CreateCoredumpOnCrash turned off');
     const without = await waiting('crash-without', []);
     without.child.kill('SIGSEGV');
     await once(without.child, 'exit');
@@ -140,10 +140,10 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
   });
 
   test('prevent jcmd from attaching to dump the heap', async () => {
-    const withThem = await waiting('attach', options);
+    const withOptions = await waiting('attach', options);
     const dump = (pid: number, name: string) =>
       spawnSync('jcmd', [`${pid}`, 'GC.heap_dump', join(folder, name)], { encoding: 'utf8', timeout: 60_000 });
-    expect(dump(withThem.child.pid!, 'closed.hprof').status).not.toBe(0);
+    expect(dump(withOptions.child.pid!, 'closed.hprof').status).not.toBe(0);
     expect(existsSync(join(folder, 'closed.hprof'))).toBe(false);
     const without = await waiting('attach-without', []);
     expect(perfData(without.child.pid!)).toBe(true);

@@ -5,49 +5,49 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { GeneratedManager } from './generated-manager.ts';
+import { GeneratedTessera } from './generated-manager.ts';
 
 const binary = process.env.TESSERA_BIN;
 const standIn = [process.execPath, join(import.meta.dirname, '../../fixtures/tessera/main.ts')];
 const payload = Buffer.from('for bravo alone').toString('base64');
 /** Allows for a slow JVM start. */
-const patience = { timeout: 120_000, interval: 250 };
+const pollOptions = { timeout: 120_000, interval: 250 };
 
 describe.each<[string, readonly string[] | undefined]>([
   ['the stand-in for Tessera', standIn],
   ['real Tessera (TESSERA_BIN)', binary === undefined ? undefined : [binary]],
 ])('%s with the generated configuration', (_, command) => {
   describe.skipIf(command === undefined)('as two processes', () => {
-    let managers: GeneratedManager[] = [];
-    let alpha: GeneratedManager;
-    let bravo: GeneratedManager;
+    let tesseras: GeneratedTessera[] = [];
+    let alpha: GeneratedTessera;
+    let bravo: GeneratedTessera;
 
-    const up = async (manager: GeneratedManager) => {
-      manager.start();
+    const up = async (tessera: GeneratedTessera) => {
+      tessera.start();
       await vi.waitFor(async () => {
-        if (!(await manager.thirdParty.up())) throw new Error(`it is not up: ${manager.output.slice(-4_000)}`);
-      }, patience);
+        if (!(await tessera.thirdParty.up())) throw new Error(`it is not up: ${tessera.output.slice(-4_000)}`);
+      }, pollOptions);
     };
-    const introduced = async (manager: GeneratedManager, to: GeneratedManager) => {
-      const introductions = manager.introductions([to]);
-      await expect.poll(() => introductions.made(true), patience).toBe(true);
+    const introduced = async (tessera: GeneratedTessera, to: GeneratedTessera) => {
+      const introductions = tessera.introductions([to]);
+      await expect.poll(() => introductions.ensure(true), pollOptions).toBe(true);
     };
-    const kept = async (manager: GeneratedManager, hash: string) => {
-      const { status, text } = await manager.asNode()(`/transaction/${encodeURIComponent(hash)}`);
+    const kept = async (tessera: GeneratedTessera, hash: string) => {
+      const { status, text } = await tessera.asNode()(`/transaction/${encodeURIComponent(hash)}`);
       return status === 200 ? (JSON.parse(text) as { payload: string }).payload : status;
     };
 
     beforeAll(async () => {
-      managers = await GeneratedManager.prepare(['alpha', 'bravo'], command ?? []);
-      [alpha, bravo] = managers as [GeneratedManager, GeneratedManager];
-      for (const manager of managers) await up(manager);
+      tesseras = await GeneratedTessera.prepare(['alpha', 'bravo'], command ?? []);
+      [alpha, bravo] = tesseras as [GeneratedTessera, GeneratedTessera];
+      for (const tessera of tesseras) await up(tessera);
     }, 300_000);
-    afterAll(() => Promise.all(managers.map((manager) => manager.remove())));
+    afterAll(() => Promise.all(tesseras.map((tessera) => tessera.remove())));
 
     test("the Tessera sidecar's clients see the keys and a reachable, writable database", async () => {
       expect((await alpha.thirdParty.facts()).publicKeys).toEqual([alpha.publicKey]);
       expect(await alpha.p2p.database(alpha.publicKey)).toEqual({ state: 'reachable' });
-      expect(await alpha.thirdParty.refusalToStore()).toBeUndefined();
+      expect(await alpha.thirdParty.testWrite()).toBeUndefined();
     });
 
     test("delivers a payload over mutual TLS, and keeps it across the recipient's restart", async () => {

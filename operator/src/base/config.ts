@@ -4,7 +4,7 @@ import { z } from 'zod';
 const image = z.string().min(1);
 
 /** Format: `namespace/label=value,…`. */
-const watchers = z
+const hostAgents = z
   .string()
   .regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\/.+$/, 'must be <namespace>/<label selector>')
   .optional();
@@ -51,8 +51,8 @@ const environment = z.object({
   LOG_LEVEL: z.enum(['trace', 'debug', 'info', 'warn', 'error']).default('info'),
   TRUST_SPREAD_SECONDS: z.coerce.number().int().min(0).max(604_800).default(600),
   MONITORING_NAMESPACE: z.string().min(1).max(63).optional(),
-  CHECKLIST_SENSORS: watchers,
-  CHECKLIST_COLLECTORS: watchers,
+  CHECKLIST_SENSORS: hostAgents,
+  CHECKLIST_COLLECTORS: hostAgents,
   POD_DEFAULTS: json.pipe(podSettings).default({}),
   CLUSTER_DOMAIN: z
     .string()
@@ -66,7 +66,7 @@ const environment = z.object({
 });
 
 /** Selects the pods of an agent that the platform runs on every Kubernetes node. */
-export interface WatchersPlace {
+export interface HostAgentSelector {
   readonly namespace: string;
   readonly labelSelector: string;
 }
@@ -92,7 +92,7 @@ export interface OperatorConfig {
    */
   readonly monitoringNamespace?: string;
   /** Intrusion detection sensors and log collectors that the checklist expects on the hosts of ledger pods. */
-  readonly checklist: { readonly sensors?: WatchersPlace; readonly collectors?: WatchersPlace };
+  readonly checklist: { readonly sensors?: HostAgentSelector; readonly collectors?: HostAgentSelector };
   /** Defaults for every pod and Job. `spec.pod` overrides them. */
   readonly podDefaults: PodSettings;
   /** DNS domain of the cluster, without a trailing dot. */
@@ -138,8 +138,8 @@ export function readConfig(env: Record<string, string | undefined>, resolvConf =
     logLevel: value.LOG_LEVEL,
     ...(value.MONITORING_NAMESPACE ? { monitoringNamespace: value.MONITORING_NAMESPACE } : {}),
     checklist: {
-      ...(value.CHECKLIST_SENSORS ? { sensors: place(value.CHECKLIST_SENSORS) } : {}),
-      ...(value.CHECKLIST_COLLECTORS ? { collectors: place(value.CHECKLIST_COLLECTORS) } : {}),
+      ...(value.CHECKLIST_SENSORS ? { sensors: parseSelector(value.CHECKLIST_SENSORS) } : {}),
+      ...(value.CHECKLIST_COLLECTORS ? { collectors: parseSelector(value.CHECKLIST_COLLECTORS) } : {}),
     },
     podDefaults: value.POD_DEFAULTS,
     clusterDomain: (value.CLUSTER_DOMAIN ?? searchedDomain(resolvConf, value.OPERATOR_NAMESPACE)).replace(/\.$/, ''),
@@ -152,7 +152,7 @@ export function readConfig(env: Record<string, string | undefined>, resolvConf =
   };
 }
 
-function place(text: string): WatchersPlace {
+function parseSelector(text: string): HostAgentSelector {
   const slash = text.indexOf('/');
   return { namespace: text.slice(0, slash), labelSelector: text.slice(slash + 1) };
 }

@@ -2,7 +2,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
@@ -51,19 +51,19 @@ async function metric(where: string, name: string): Promise<number | undefined> 
 const seconds = (text: string) => Date.parse(text) / 1000;
 
 /** Stores a user-provided database client certificate that expires at `end`. */
-async function bring(name: string, end: Date): Promise<void> {
-  const authority = await createAuthority({
+async function provideCertificate(name: string, end: Date): Promise<void> {
+  const ca = await createCa({
     commonName: 'platform',
     now: new Date(end.getTime() - 40 * day),
     days: 365,
   });
-  const made = {
+  const request = {
     commonName: 'tessera',
     usages: ['client'] as const,
     now: new Date(end.getTime() - 30 * day),
     days: 30,
   };
-  const { certificatePem, keyPem } = await issueCertificate({ ...made, authority });
+  const { certificatePem, keyPem } = await issueCertificate({ ...request, ca });
   const data = secretData({ 'tls.crt': certificatePem, 'tls.key': keyPem });
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, type: 'kubernetes.io/tls', data };
   await client.apply(SECRETS, secret, { fieldManager: 'platform' });
@@ -73,18 +73,22 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController];
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, controllers);
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const elsewhere = await createAuthority({ commonName: 'elsewhere', now: new Date(), days: 500 });
+  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels: namespaceLabels },
+  });
+  const remoteCa = await createCa({ commonName: 'elsewhere', now: new Date(), days: 500 });
   const network = testConsortium(consortium);
   const remote = {
     tesseraUrls: ['https://echo.example/'],
     cidrs: ['192.0.2.0/24'],
-    caBundle: elsewhere.certificatePem,
+    caBundle: remoteCa.certificatePem,
   };
   network.spec.organizations.push({ name: 'echo', hosted: false, remote });
   await client.create(CONSORTIUMS, network);
-  await bring('own-tls', new Date(Date.now() + 10 * day));
+  await provideCertificate('own-tls', new Date(Date.now() + 10 * day));
   const postgres = { host: 'db.data.svc', name: 'd', user: 'tessera', certificate: { secretRef: { name: 'own-tls' } } };
   const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
   const member = (kind: string, name: string, spec: object) => testMember(consortium, kind, name, spec);
@@ -113,9 +117,9 @@ describe('certificates on a real API server', () => {
         message: expect.stringContaining(`Secret ${namespace}/own-tls`),
       });
       const owner = await get<TesseraNode | HsmSigner>(type, name);
-      const told = owner!.status!.certificates!.find((one) => one.name === 'own-tls')!;
-      expect(told).not.toHaveProperty('renewAt');
-      expect(await metric(namespace, 'own-tls')).toBe(seconds(told.notAfter));
+      const reported = owner!.status!.certificates!.find((one) => one.name === 'own-tls')!;
+      expect(reported).not.toHaveProperty('renewAt');
+      expect(await metric(namespace, 'own-tls')).toBe(seconds(reported.notAfter));
     }
     await becomes(CONSORTIUMS, consortium, 'CertificatesValid');
     const { organizations, certificates } = (await get(CONSORTIUMS, consortium))!.status!;
@@ -128,7 +132,7 @@ describe('certificates on a real API server', () => {
   });
 
   it('reports a user-provided certificate that is expired or unreadable', async () => {
-    await bring('own-tls', new Date(Date.now() - day));
+    await provideCertificate('own-tls', new Date(Date.now() - day));
     await annotate(HSMSIGNERS, 'signer', { look: 'again' });
     await annotate(TESSERANODES, 'box', { look: 'again' });
     for (const [type, name] of [

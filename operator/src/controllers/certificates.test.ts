@@ -1,10 +1,10 @@
-import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa } from '@quorum-operator/common/formats/x509.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import * as network from '../../test/consortium/testing.ts';
 import * as signers from '../../test/hsm-signer/fixtures.ts';
 import * as nodes from '../../test/quorum-node/testing.ts';
 import * as tesseras from '../../test/tessera-node/testing.ts';
-import type { GivenCertificate } from '../domain/pki/given.ts';
+import type { UserCertificate } from '../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../domain/pki/request.ts';
 import { decide as decideConsortium } from './consortium/decide.ts';
 import { expiries, expiriesOfOwner } from './consortium/expiries.ts';
@@ -33,35 +33,35 @@ const issued = (secretName: string): EnsuredCertificate => ({
   trusts: '',
   renewed: false,
 });
-const brought = (days: number): GivenCertificate => ({
+const provided = (days: number): UserCertificate => ({
   kind: 'usable',
   secretName: 'own-tls',
   notAfter: new Date(now.getTime() + days * day),
 });
 
-interface Told {
+interface CertificateStatus {
   readonly conditions?: readonly { type: string; status: string; reason: string; message: string }[] | undefined;
   readonly certificates?: readonly { name: string; notAfter: string; renewAt?: string | undefined }[] | undefined;
 }
 
-function ofNode(change: Partial<NodeObservation>): Told {
+function nodeStatusWith(change: Partial<NodeObservation>): CertificateStatus {
   const observation = nodes.observeServing(change);
   const findings = decideNode(observation);
-  return nodeStatus(observation, nodeVerdict(observation, findings, { kind: 'none' }), now) as Told;
+  return nodeStatus(observation, nodeVerdict(observation, findings, { kind: 'none' }), now) as CertificateStatus;
 }
-function ofTessera(change: Partial<TesseraObservation>): Told {
+function tesseraStatusWith(change: Partial<TesseraObservation>): CertificateStatus {
   const observation = tesseras.observe(change);
   const findings = decideTessera(observation);
-  return tesseraStatus(observation, tesseraVerdict(observation, findings, { kind: 'none' }), now) as Told;
+  return tesseraStatus(observation, tesseraVerdict(observation, findings, { kind: 'none' }), now) as CertificateStatus;
 }
-function ofSigner(change: Partial<SignerObservation>): Told {
+function signerStatusWith(change: Partial<SignerObservation>): CertificateStatus {
   const observation = signers.observation(change);
   const findings = decideSigner(observation);
-  return signerStatus(observation, findings, tokenStep(observation, findings, now), now) as Told;
+  return signerStatus(observation, findings, tokenStep(observation, findings, now), now) as CertificateStatus;
 }
-const valid = ({ conditions }: Told) => conditions?.find(({ type }) => type === 'CertificatesValid');
+const valid = ({ conditions }: CertificateStatus) => conditions?.find(({ type }) => type === 'CertificatesValid');
 const postgres = { host: 'db.data.svc', name: 'd', user: 'u', certificate: { secretRef: { name: 'own-tls' } } };
-const database = (given: GivenCertificate): TesseraObservation['database'] => ({
+const database = (given: UserCertificate): TesseraObservation['database'] => ({
   kind: 'postgres',
   cloudNativePg: false,
   host: 'db.data.svc',
@@ -74,11 +74,20 @@ const database = (given: GivenCertificate): TesseraObservation['database'] => ({
   caSource: 'ConfigMap organization-ca, key ca.crt',
 });
 
-describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, known?: Told['certificates']) => Told]>([
+describe.each<
+  [
+    string,
+    (
+      certificates?: EnsuredCertificate[],
+      problem?: string,
+      known?: CertificateStatus['certificates'],
+    ) => CertificateStatus,
+  ]
+>([
   [
     'QuorumNode',
     (certificates, certificateProblem, known) =>
-      ofNode({
+      nodeStatusWith({
         certificates,
         certificateProblem,
         node: { ...nodes.quorumNode(), status: { certificates: known } } as never,
@@ -87,7 +96,7 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
   [
     'TesseraNode',
     (certificates, certificateProblem, known) =>
-      ofTessera({
+      tesseraStatusWith({
         certificates,
         certificateProblem,
         tessera: { ...tesseras.tesseraNode(), status: { certificates: known } } as never,
@@ -96,51 +105,55 @@ describe.each<[string, (certificates?: EnsuredCertificate[], problem?: string, k
   [
     'HsmSigner',
     (certificates, certificateProblem, known) =>
-      ofSigner({
+      signerStatusWith({
         certificates,
         certificateProblem,
         signer: { ...signers.signer(), status: { certificates: known } } as never,
       }),
   ],
-])('%s', (kind, tell) => {
+])('%s', (kind, report) => {
   it('reports valid certificates and their expiry', () => {
-    const told = tell([issued('a-tls'), issued('b-tls')]);
-    expect(valid(told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
-    expect(told.certificates).toEqual([
+    const reported = report([issued('a-tls'), issued('b-tls')]);
+    expect(valid(reported)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    expect(reported.certificates).toEqual([
       { name: 'a-tls', notAfter: text(90), renewAt: text(54) },
       { name: 'b-tls', notAfter: text(90), renewAt: text(54) },
     ]);
-    const owner = { kind, metadata: { name: 'x', namespace: 'demo-alpha' }, status: told } as never;
+    const owner = { kind, metadata: { name: 'x', namespace: 'demo-alpha' }, status: reported } as never;
     expect(expiriesOfOwner(owner)).toContainEqual({ namespace: 'demo-alpha', name: 'b-tls', notAfter: text(90) });
   });
 
   it('reports an expired certificate that the CA cannot renew', () => {
-    const told = tell(undefined, 'Secret demo-alpha/a-tls needs a new certificate, but the authority is damaged', [
-      { name: 'a-tls', notAfter: text(-1), renewAt: text(-30) },
-      { name: 'b-tls', notAfter: text(9), renewAt: text(1) },
-    ]);
-    expect(valid(told)).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    expect(valid(told)?.message).toMatch(new RegExp(`demo-alpha/a-tls.*${text(-1)}`));
-    expect(valid(told)?.message).toContain('the authority is damaged');
-    expect(valid(told)?.message).not.toContain('b-tls');
-    expect(told.certificates).toHaveLength(2);
+    const reported = report(
+      undefined,
+      'Secret demo-alpha/a-tls needs a new certificate, but the authority is damaged',
+      [
+        { name: 'a-tls', notAfter: text(-1), renewAt: text(-30) },
+        { name: 'b-tls', notAfter: text(9), renewAt: text(1) },
+      ],
+    );
+    expect(valid(reported)).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
+    expect(valid(reported)?.message).toMatch(new RegExp(`demo-alpha/a-tls.*${text(-1)}`));
+    expect(valid(reported)?.message).toContain('the authority is damaged');
+    expect(valid(reported)?.message).not.toContain('b-tls');
+    expect(reported.certificates).toHaveLength(2);
   });
 
   it('reports a certificate that is not issued yet, and sets no condition before the first check', () => {
-    expect(valid(tell(undefined, 'waiting for cert-manager'))).toMatchObject({
+    expect(valid(report(undefined, 'waiting for cert-manager'))).toMatchObject({
       status: 'False',
       reason: 'CertificateNotReady',
       message: 'waiting for cert-manager.',
     });
-    expect(valid(tell())).toBeUndefined();
+    expect(valid(report())).toBeUndefined();
   });
 });
 
-describe.each<[string, (given: GivenCertificate) => Told]>([
+describe.each<[string, (given: UserCertificate) => CertificateStatus]>([
   [
     'TesseraNode',
     (given) =>
-      ofTessera({
+      tesseraStatusWith({
         certificates: [issued('a-tls')],
         database: database(given),
         tessera: tesseras.tesseraNode({ database: { postgres } }),
@@ -149,63 +162,63 @@ describe.each<[string, (given: GivenCertificate) => Told]>([
   [
     'HsmSigner',
     (given) =>
-      ofSigner({ certificates: [], givenCertificate: given, signer: signers.signer({ database: { postgres } }) }),
+      signerStatusWith({
+        certificates: [],
+        givenCertificate: given,
+        signer: signers.signer({ database: { postgres } }),
+      }),
   ],
-])('%s with a user-provided database certificate', (_, tell) => {
+])('%s with a user-provided database certificate', (_, report) => {
   it('reports the expiry in the status, without a renewal time', () => {
-    expect(valid(tell(brought(60)))).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
-    expect(tell(brought(60)).certificates).toContainEqual({ name: 'own-tls', notAfter: text(60) });
+    expect(valid(report(provided(60)))).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    expect(report(provided(60)).certificates).toContainEqual({ name: 'own-tls', notAfter: text(60) });
   });
 
   it('names the Secret when the certificate is expiring, expired or unusable', () => {
-    expect(valid(tell(brought(20)))).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
-    expect(valid(tell(brought(-1)))).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    const broken = valid(tell({ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }));
+    expect(valid(report(provided(20)))).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
+    expect(valid(report(provided(-1)))).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
+    const broken = valid(report({ kind: 'unusable', secretName: 'own-tls', message: 'lacks tls.crt or tls.key' }));
     expect(broken).toMatchObject({ status: 'False', reason: 'CertificateInvalid' });
-    for (const told of [broken, valid(tell(brought(-1))), valid(tell(brought(20)))])
-      expect(told?.message).toContain('Secret demo-alpha/own-tls');
+    for (const reported of [broken, valid(report(provided(-1))), valid(report(provided(20)))])
+      expect(reported?.message).toContain('Secret demo-alpha/own-tls');
   });
 });
 
 describe('Consortium', () => {
-  const authorities = new Map<string, Authority>();
+  const cas = new Map<string, Ca>();
 
   beforeAll(async () => {
     for (const name of [...network.organizations, 'operator'])
-      authorities.set(name, await createAuthority({ commonName: name, now, days: 3650 }));
-    authorities.set('long', await createAuthority({ commonName: 'long', now, days: 400 }));
-    authorities.set(
-      'ended',
-      await createAuthority({ commonName: 'ended', now: new Date(now.getTime() - 40 * day), days: 30 }),
-    );
+      cas.set(name, await createCa({ commonName: name, now, days: 3650 }));
+    cas.set('long', await createCa({ commonName: 'long', now, days: 400 }));
+    cas.set('ended', await createCa({ commonName: 'ended', now: new Date(now.getTime() - 40 * day), days: 30 }));
   });
 
-  const pem = (...names: string[]) => names.map((name) => authorities.get(name)!.certificatePem).join('');
-  const tell = (caBundle: string, change: Record<string, string> = {}) => {
+  const pem = (...names: string[]) => names.map((name) => cas.get(name)!.certificatePem).join('');
+  const report = (caBundle: string, change: Record<string, string> = {}) => {
     const echo = { name: 'echo', hosted: false, remote: { enodes: [], tesseraUrls: [], cidrs: [], caBundle } };
     const of = network.consortium({ organizations: [...network.organizations.map((name) => ({ name })), echo] });
     const base = network.organizations.reduce(
-      (all, name) =>
-        network.withOrganization(all, name, { authority: { kind: 'present', value: pem(change[name] ?? name) } }),
+      (all, name) => network.withOrganization(all, name, { ca: { kind: 'present', value: pem(change[name] ?? name) } }),
       network.observe(of),
     );
     const observation: Observation = {
       ...base,
-      operatorAuthority: { ...base.operatorAuthority, caPem: pem('operator') },
+      operatorCa: { ...base.operatorCa, caPem: pem('operator') },
     };
     const status = statusOf(observation, decideConsortium(observation));
     return { status, consortium: { ...of, status } };
   };
 
   it("reports the expiry of every CA, including remote organizations', in status and metrics", () => {
-    const { status, consortium } = tell(pem('long', 'ended'));
-    expect(valid(status as Told)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
+    const { status, consortium } = report(pem('long', 'ended'));
+    expect(valid(status as CertificateStatus)).toMatchObject({ status: 'True', reason: 'CertificatesValid' });
     expect(status.organizations).toContainEqual({ name: 'echo', caNotAfter: text(400) });
     expect(status.organizations).toContainEqual({ name: 'alpha', namespace: 'demo-alpha', caNotAfter: text(3650) });
-    const told = expiries(consortium);
-    expect(told).toContainEqual({ namespace: '', name: 'demo/echo', notAfter: text(400) });
-    expect(told).toContainEqual({ namespace: 'demo-alpha', name: 'organization-ca', notAfter: text(3650) });
-    expect(told).toContainEqual({
+    const reported = expiries(consortium);
+    expect(reported).toContainEqual({ namespace: '', name: 'demo/echo', notAfter: text(400) });
+    expect(reported).toContainEqual({ namespace: 'demo-alpha', name: 'organization-ca', notAfter: text(3650) });
+    expect(reported).toContainEqual({
       namespace: 'quorum-operator',
       name: 'quorum-operator-client-tls',
       notAfter: '2026-06-01T00:00:00Z',
@@ -216,16 +229,20 @@ describe('Consortium', () => {
     ['expired', 'CertificateExpired', ['ended'], 'False'],
     ['unreadable', 'CertificateInvalid', [], 'False'],
   ])('reports a remote organization whose CA is %s, without affecting Ready', (_, reason, names, status) => {
-    const told = tell(
+    const reported = report(
       names.length > 0 ? pem(...names) : '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
     ).status;
-    expect(valid(told as Told)).toMatchObject({ status, reason, message: expect.stringContaining('echo') });
-    const ready = told.conditions?.find(({ type }) => type === 'Ready');
+    expect(valid(reported as CertificateStatus)).toMatchObject({
+      status,
+      reason,
+      message: expect.stringContaining('echo'),
+    });
+    const ready = reported.conditions?.find(({ type }) => type === 'Ready');
     expect(ready?.reason).not.toMatch(/^Certificate/);
   });
 
   it("is not Ready when a hosted organization's CA has expired", () => {
-    const { conditions } = tell(pem('long'), { bravo: 'ended' }).status;
+    const { conditions } = report(pem('long'), { bravo: 'ended' }).status;
     expect(conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
       status: 'False',
       reason: 'CertificateExpired',

@@ -5,7 +5,7 @@ import type { Applier } from '../runtime/apply.ts';
 import type { EventRecorder } from '../runtime/events.ts';
 import type { Rejections } from '../runtime/rejections.ts';
 import type { StatusWriter } from '../runtime/status.ts';
-import type { DoorClient } from './gateway-client/client.ts';
+import type { GatewayClient } from './gateway-client/client.ts';
 import type { Informers } from './informers.ts';
 
 /** Dependencies of every controller. Controllers use no global state. */
@@ -17,7 +17,7 @@ export interface ControllerDeps {
   readonly log: Logger;
   readonly informers: Informers;
   readonly config: OperatorConfig;
-  readonly doors: DoorClient;
+  readonly gateways: GatewayClient;
   /** Collects the current reconcile's rejected writes, for steps that continue after a rejection. */
   readonly rejections?: Rejections;
   now(): Date;

@@ -1,6 +1,6 @@
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { keepForeignFields, RemovalPace, removalOfAdditions } from './additions.ts';
+import { keepForeignFields, RemovalBackoff, removalOfAdditions } from './additions.ts';
 
 const OWN = 'operator';
 const ports = (...numbers: number[]) =>
@@ -96,10 +96,10 @@ describe('removalOfAdditions', () => {
   });
 });
 
-describe('RemovalPace', () => {
+describe('RemovalBackoff', () => {
   it('doubles the delay between removals, and resets it after an hour without additions', () => {
     let now = 0;
-    const pace = new RemovalPace(() => now);
+    const pace = new RemovalBackoff(() => now);
     const taken: number[] = [];
     for (; now < 3_600_000; now += 1_000) if (pace.take('a')) taken.push(now / 1_000);
     expect(taken).toEqual([0, 2, 6, 14, 30, 62, 126, 254, 510, 1022, 2046]);
@@ -112,7 +112,7 @@ describe('RemovalPace', () => {
 
   it('stays at one removal per hour while additions continue', () => {
     let now = 0;
-    const pace = new RemovalPace(() => now);
+    const pace = new RemovalBackoff(() => now);
     for (; now < 7_200_000; now += 1_000) pace.take('a');
     for (let hour = 0; hour < 3; hour += 1) {
       now += 3_601_000;

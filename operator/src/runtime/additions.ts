@@ -10,7 +10,7 @@ import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/comm
  */
 
 /** One entry of `metadata.managedFields`. */
-interface Manager {
+interface ManagedFieldsEntry {
   readonly manager?: string;
   readonly subresource?: string;
   readonly fieldsV1?: Fields;
@@ -37,11 +37,11 @@ const CONTROLLERS =
  */
 const NOT_DECLARED = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 
-function managersOf(object: KubeObject): readonly Manager[] {
-  return (object.metadata.managedFields ?? []) as readonly Manager[];
+function managersOf(object: KubeObject): readonly ManagedFieldsEntry[] {
+  return (object.metadata.managedFields ?? []) as readonly ManagedFieldsEntry[];
 }
 
-function isForeign({ manager = '', subresource = '', fieldsV1 }: Manager, own: string): boolean {
+function isForeign({ manager = '', subresource = '', fieldsV1 }: ManagedFieldsEntry, own: string): boolean {
   if (subresource !== '' || manager === own || manager.startsWith(`${own}-`) || CONTROLLERS.test(manager)) return false;
   return Object.keys(fieldsV1 ?? {}).some((path) => !NOT_DECLARED.has(path.slice(2)));
 }
@@ -79,7 +79,7 @@ function declaredIn(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([path]) => !NOT_DECLARED.has(path.slice(2))));
 }
 
-function union(managers: readonly Manager[]): Fields {
+function union(managers: readonly ManagedFieldsEntry[]): Fields {
   return managers.reduce<Fields>((all, { fieldsV1 }) => merged(all, fieldsV1 ?? {}), {});
 }
 
@@ -150,7 +150,7 @@ function isConflict(error: unknown): boolean {
 const ATTEMPTS = 5;
 
 /** Rate-limits removals per object. The delay doubles each time, and resets an hour after it has elapsed. */
-export class RemovalPace {
+export class RemovalBackoff {
   readonly #last = new Map<string, { at: number; waitMs: number }>();
   readonly #now: () => number;
 
@@ -173,7 +173,7 @@ export class RemovalPace {
 export class Additions {
   readonly #client: Pick<KubeClient, 'patch'>;
   readonly #fieldManager: string;
-  readonly #pace = new RemovalPace();
+  readonly #pace = new RemovalBackoff();
 
   constructor(client: Pick<KubeClient, 'patch'>, fieldManager: string) {
     this.#client = client;

@@ -4,7 +4,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { type KubeObject, keyOf, keyString, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
 import { Additions } from './additions.ts';
-import { holds } from './holds.ts';
+import { matchesDesired } from './holds.ts';
 import { OwnWrites } from './own-writes.ts';
 
 export interface ApplierOptions {
@@ -68,7 +68,7 @@ export class Applier {
     } else {
       // Ignore a cached object that is older than the last write.
       const current = last === undefined || last.version === version;
-      const same = this.#appliedHash(existing) === wanted && holds(desired, existing);
+      const same = this.#appliedHash(existing) === wanted && matchesDesired(desired, existing);
       if (last?.value === wanted || (current && same)) {
         return this.#withoutAdditions<T>(type, existing as T, key, wanted, false);
       }
@@ -148,7 +148,9 @@ export class Applier {
     }
     // This process has just created the object, and the cache lags. An empty patch reads it without `get` permission.
     const object = await this.#client.patch(type, keyOf(desired), {}, { fieldManager });
-    return this.#appliedHash(object) === hash && holds(desired, object) ? { object, changed: false } : undefined;
+    return this.#appliedHash(object) === hash && matchesDesired(desired, object)
+      ? { object, changed: false }
+      : undefined;
   }
 
   /**

@@ -116,7 +116,7 @@ describe("Flux's invariants", () => {
       verdict,
       newGeneration: fc.boolean(),
       /** Conditions that the controller sets in this reconcile. */
-      looked: fc.subarray(['PeersConnected', 'Sealing', 'TesseraReachable']),
+      updated: fc.subarray(['PeersConnected', 'Sealing', 'TesseraReachable']),
       status: fc.constantFrom('True', 'False', 'Unknown' as const),
     });
     fc.assert(
@@ -124,12 +124,12 @@ describe("Flux's invariants", () => {
         let status: { conditions?: Condition[]; observedGeneration?: number } = { observedGeneration: -1 };
         let generation = 1;
         let now = T0.getTime();
-        for (const { newGeneration, looked, status: value, verdict } of steps) {
+        for (const { newGeneration, updated, status: value, verdict } of steps) {
           generation += newGeneration ? 1 : 0;
           now += 1_000;
           const before = status;
           let conditions = status.conditions;
-          for (const type of looked) {
+          for (const type of updated) {
             const condition = {
               type,
               status: value as 'True',

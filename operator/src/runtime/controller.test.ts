@@ -57,10 +57,10 @@ class ScriptedInformer implements InformerView {
   put(object: KubeObject, initial = false) {
     const old = this.store.get(object.metadata);
     this.store.set(object);
-    this.tell(old ? { type: 'updated', object, old, initial } : { type: 'added', object, initial });
+    this.emit(old ? { type: 'updated', object, old, initial } : { type: 'added', object, initial });
   }
 
-  tell(event: ChangeEvent) {
+  emit(event: ChangeEvent) {
     for (const handler of this.#handlers) {
       handler(event);
     }
@@ -390,12 +390,12 @@ describe('Controller', () => {
   });
 });
 
-describe('debouncing with restMs', () => {
+describe('debouncing with debounceMs', () => {
   it('coalesces a burst of watch events without delaying a single event', async () => {
     const watched = new ScriptedInformer();
     const at: number[] = [];
     const { primary, controller, stop } = setup({
-      restMs: 4_000,
+      debounceMs: 4_000,
       reconcile: async () => {
         at.push(performance.now());
         return { kind: 'done' };
@@ -404,10 +404,10 @@ describe('debouncing with restMs', () => {
     });
     void controller.run(stop.signal);
     primary.store.set(thing('a'));
-    const told = performance.now();
+    const changedAt = performance.now();
     watched.put(thing('child-1'));
     await eventually(() => at.length === 1, 'the first change is reconciled');
-    expect(at[0]! - told).toBeLessThan(3_900);
+    expect(at[0]! - changedAt).toBeLessThan(3_900);
     for (let index = 0; index < 20; index += 1) {
       watched.put(thing(`child-${index}`, { resourceVersion: String(index) }));
       await new Promise((resolve) => setTimeout(resolve, 2));

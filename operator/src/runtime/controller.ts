@@ -55,7 +55,7 @@ export interface ControllerOptions {
    * Minimum time from a key's last reconcile to one triggered by a watch. Coalesces bursts without delaying a single
    * change. Defaults to 0.
    */
-  restMs?: number;
+  debounceMs?: number;
   /** Time that `run` waits for running reconciles on shutdown. Defaults to 30 s. */
   graceMs?: number;
 }
@@ -75,7 +75,7 @@ export class Controller {
   readonly #now: () => Date;
   /** Start time of each running reconcile, in ms. */
   readonly #running = new Map<string, number>();
-  /** Start time of each key's last reconcile, in ms. Recorded only if `restMs` is set. */
+  /** Start time of each key's last reconcile, in ms. Recorded only if `debounceMs` is set. */
   readonly #began = new Map<string, number>();
 
   constructor(options: ControllerOptions) {
@@ -98,11 +98,11 @@ export class Controller {
    * finished.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const { primary, watches = [], concurrency = 1, restMs = 0, graceMs = 30_000 } = this.#options;
+    const { primary, watches = [], concurrency = 1, debounceMs = 0, graceMs = 30_000 } = this.#options;
     const unregister = [
       this.#metrics.onScrape(() => this.#scrape()),
       primary.onChange((event) => this.#changed(event, (object) => [keyOf(object)], 0)),
-      ...watches.map(({ informer, keys }) => informer.onChange((event) => this.#changed(event, keys, restMs))),
+      ...watches.map(({ informer, keys }) => informer.onChange((event) => this.#changed(event, keys, debounceMs))),
     ];
     try {
       const synced = Promise.all([primary.synced, ...watches.map(({ informer }) => informer.synced)]);
@@ -126,7 +126,7 @@ export class Controller {
     }
   }
 
-  #changed(event: ChangeEvent, keys: (object: KubeObject) => Key[], restMs: number): void {
+  #changed(event: ChangeEvent, keys: (object: KubeObject) => Key[], debounceMs: number): void {
     const priority = event.initial ? LOW_PRIORITY : 0;
     const found = new Map<string, Key>();
     // If the owner changed, reconcile the previous owner too.
@@ -136,7 +136,8 @@ export class Controller {
       }
     }
     for (const [text, key] of found) {
-      const rest = restMs === 0 ? 0 : (this.#began.get(text) ?? Number.NEGATIVE_INFINITY) + restMs - performance.now();
+      const rest =
+        debounceMs === 0 ? 0 : (this.#began.get(text) ?? Number.NEGATIVE_INFINITY) + debounceMs - performance.now();
       this.#add(key, priority, Math.max(0, rest) / 1000);
     }
   }
@@ -156,7 +157,7 @@ export class Controller {
       this.#metrics.activeWorkers.inc({ controller: this.name });
       const started = performance.now();
       this.#running.set(taken.key, started);
-      if (this.#options.restMs !== undefined) {
+      if (this.#options.debounceMs !== undefined) {
         this.#began.set(taken.key, started);
       }
       try {

@@ -28,7 +28,7 @@ export interface HealthServer {
   close(): Promise<void>;
 }
 
-type Answer = { status: number; type: string; body: string };
+type HealthResponse = { status: number; type: string; body: string };
 
 /** Serves /healthz and /readyz with one line per check, like the API server, and /metrics on a separate port. */
 export async function serveHealth(options: HealthOptions): Promise<HealthServer> {
@@ -57,7 +57,7 @@ export async function serveHealth(options: HealthOptions): Promise<HealthServer>
   };
 }
 
-function answerChecks(checks: readonly HealthCheck[]): Answer {
+function answerChecks(checks: readonly HealthCheck[]): HealthResponse {
   const results = checks.map(({ name, check }) => {
     try {
       return { name, problem: check() };
@@ -76,7 +76,7 @@ function answerChecks(checks: readonly HealthCheck[]): Answer {
   };
 }
 
-function createRouter(routes: Record<string, () => Promise<Answer>>): Server {
+function createRouter(routes: Record<string, () => Promise<HealthResponse>>): Server {
   return createServer((request, response) => {
     const path = (request.url ?? '').replace(/\?.*$/, '');
     const route = request.method === 'GET' || request.method === 'HEAD' ? routes[path] : undefined;

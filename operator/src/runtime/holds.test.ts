@@ -2,7 +2,7 @@ import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { holds } from './holds.ts';
+import { matchesDesired } from './holds.ts';
 
 const object = (kind: string, body: Record<string, unknown>): KubeObject => ({
   apiVersion: 'v1',
@@ -12,7 +12,7 @@ const object = (kind: string, body: Record<string, unknown>): KubeObject => ({
 });
 
 const check = (desired: Record<string, unknown>, live: Record<string, unknown>, kind = 'Thing') =>
-  holds(object(kind, desired), object(kind, live));
+  matchesDesired(object(kind, desired), object(kind, live));
 
 describe('holds', () => {
   it.each<[string, Record<string, unknown>, Record<string, unknown>, string?]>([

@@ -6,7 +6,7 @@ import type { KubeObject, ResourceWithStatus } from '@quorum-operator/common/kub
  * Whether the live object already contains everything in `desired`, so that no write is needed. Ignores API server
  * defaults and fields of other managers. A desired field that is missing or changed is a difference.
  */
-export function holds(desired: KubeObject, live: KubeObject): boolean {
+export function matchesDesired(desired: KubeObject, live: KubeObject): boolean {
   if (desired.kind !== live.kind || desired.apiVersion !== live.apiVersion) {
     return false;
   }
@@ -89,7 +89,7 @@ const KEPT_WHEN_EMPTY = new Set(['storageClassName']);
 
 function within(desired: unknown, live: unknown, field: string, rules: Rules): boolean {
   if (live === undefined || live === null) {
-    return meansNothing(desired, field);
+    return isOmittedByServer(desired, field);
   }
   if (desired === undefined || desired === null) {
     return true;
@@ -104,7 +104,7 @@ function within(desired: unknown, live: unknown, field: string, rules: Rules): b
 }
 
 /** Whether the API server omits this value, so that a missing live field matches it. */
-function meansNothing(desired: unknown, field: string): boolean {
+function isOmittedByServer(desired: unknown, field: string): boolean {
   if (desired === undefined || desired === null) {
     return true;
   }
@@ -120,7 +120,7 @@ function meansNothing(desired: unknown, field: string): boolean {
   return (
     isMap(desired) &&
     !ATOMIC_MAPS.has(field) &&
-    Object.entries(desired).every(([name, value]) => meansNothing(value, name))
+    Object.entries(desired).every(([name, value]) => isOmittedByServer(value, name))
   );
 }
 

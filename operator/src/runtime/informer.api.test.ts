@@ -46,7 +46,7 @@ async function setup(options: InformerOptions<ConfigMap> = {}) {
   return { direct, namespace, proxy, client, informer, events, stop, put, remove, value, start, relists };
 }
 
-const told = (events: ChangeEvent[]) =>
+const summarize = (events: ChangeEvent[]) =>
   events.map(({ type, object, initial }) => `${type} ${object.metadata.name}${initial ? ' initial' : ''}`);
 
 describe('Informer', () => {
@@ -65,7 +65,7 @@ describe('Informer', () => {
     await put('a', '2');
     await remove('b');
     await eventually(() => value('a') === '2' && value('b') === undefined, 'the changes');
-    expect(told(events).slice(5)).toEqual(['updated a', 'deleted b']);
+    expect(summarize(events).slice(5)).toEqual(['updated a', 'deleted b']);
     expect(events[5]!.old?.data?.value).toBe('1');
     expect(events.slice(0, 5).every(({ initial }) => initial)).toBe(true);
   });
@@ -109,8 +109,8 @@ describe('Informer', () => {
       await eventually(() => value('c') && value('b') === undefined, 'the state after the gap');
       expect((await relists()).expired).toBeGreaterThan(0);
       expect(proxy.lists.length).toBeGreaterThan(1);
-      expect(told(events)).toContain('deleted b');
-      expect(told(events).filter((event) => event.includes(' a'))).toEqual(['added a initial']);
+      expect(summarize(events)).toContain('deleted b');
+      expect(summarize(events).filter((event) => event.includes(' a'))).toEqual(['added a initial']);
     },
   );
 
@@ -195,7 +195,7 @@ describe('Informer', () => {
       return fail ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined;
     };
     await eventually(() => value('a') === 'new', 'the new object');
-    expect(told(events)).toEqual(['added a initial', 'deleted a', 'added a']);
+    expect(summarize(events)).toEqual(['added a initial', 'deleted a', 'added a']);
     expect(events[1]!.object.metadata.uid).toBe(events[0]!.object.metadata.uid);
     expect(events[2]!.object.metadata.uid).not.toBe(events[0]!.object.metadata.uid);
   });
@@ -222,7 +222,7 @@ describe('Informer', () => {
     await start();
     await put('a', '2');
     await eventually(() => value('a') === '2', 'the update');
-    expect(told(events)).toEqual(['added a initial', 'updated a']);
+    expect(summarize(events)).toEqual(['added a initial', 'updated a']);
     expect(after).toEqual(['a', 'a']);
     const errors = (await client.metrics.handlerErrors.get()).values[0]?.value;
     expect(errors).toBe(5);

@@ -165,14 +165,14 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     if (old === undefined) {
       this.#count(1);
       this.store.set(object);
-      this.#tell({ type: 'added', object, initial: !this.#hasSynced });
+      this.#notify({ type: 'added', object, initial: !this.#hasSynced });
     } else if (old.metadata.uid !== object.metadata.uid) {
       // The object was deleted and recreated while the watch was down. Report both events.
       this.#drop(old);
       this.#put(object);
     } else if (old.metadata.resourceVersion !== object.metadata.resourceVersion) {
       this.store.set(object);
-      this.#tell({ type: 'updated', object, old, initial: false });
+      this.#notify({ type: 'updated', object, old, initial: false });
     }
   }
 
@@ -185,10 +185,10 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     // The event has a later state than the store. If the UIDs differ, though, only the stored object is the deleted
     // one.
     const last = known.metadata.uid === object.metadata.uid ? this.#transform(object) : known;
-    this.#tell({ type: 'deleted', object: last, initial: false });
+    this.#notify({ type: 'deleted', object: last, initial: false });
   }
 
-  #tell(event: ChangeEvent<T>): void {
+  #notify(event: ChangeEvent<T>): void {
     for (const handler of this.#handlers) {
       this.#call(handler, event);
     }

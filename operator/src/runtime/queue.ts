@@ -177,7 +177,7 @@ export class WorkQueue {
       this.#dirty.set(key, { priority, at });
       return;
     }
-    this.#line({ key, priority, at });
+    this.#append({ key, priority, at });
     this.#serve();
   }
 
@@ -193,13 +193,13 @@ export class WorkQueue {
       return false;
     }
     if (priority > held.priority) {
-      this.#line({ ...held, priority });
+      this.#append({ ...held, priority });
     }
     return true;
   }
 
   /** Appends an entry to its priority level, superseding the key's earlier entry. */
-  #line(entry: Delayed): void {
+  #append(entry: Delayed): void {
     this.#due.set(entry.key, entry);
     const level = this.#levels.find(({ priority }) => priority === entry.priority);
     if (level === undefined) {

@@ -173,8 +173,8 @@ export class Reflector<T extends KubeObject = KubeObject> {
     }
     const { backoffMs, maxBackoffMs } = this.#times;
     const backoff = Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(this.#failures - 1, 30));
-    const told = error instanceof KubeApiError ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
-    const wait = Math.max(told, backoff) * (1 + this.#random());
+    const retryAfterMs = error instanceof KubeApiError ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
+    const wait = Math.max(retryAfterMs, backoff) * (1 + this.#random());
     this.#sink.failed(error, wait);
     const waiting = new AbortController();
     this.#wake = () => waiting.abort();

@@ -42,7 +42,7 @@ import { Checklist } from '../controllers/checklist/controller.ts';
 import { hsmSignerController } from '../controllers/hsm-signer/controller.ts';
 import { quorumNodeController } from '../controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from '../controllers/tessera-node/controller.ts';
-import { DoorClient } from '../domain/gateway-client/client.ts';
+import { GatewayClient } from '../domain/gateway-client/client.ts';
 import { leaseName } from '../domain/rollout/consortium-lock.ts';
 import { getCondition } from './conditions.ts';
 
@@ -50,7 +50,7 @@ const consortium = `rj${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
 const operatorNamespace = `${consortium}-operator`;
 
-class TestDoors extends DoorClient {
+class TestGateways extends GatewayClient {
   override async status(): Promise<NodeStatus> {
     return nodeStatus({ time: new Date().toISOString(), blockTime: Math.floor(Date.now() / 1000), isValidator: false });
   }
@@ -120,7 +120,7 @@ beforeAll(async () => {
     kubeconfig,
     operatorNamespace,
     controllers,
-    new TestDoors({ credentials: () => undefined }),
+    new TestGateways({ credentials: () => undefined }),
   );
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await until(CONSORTIUMS, consortium, 'GenesisReady', (found) => found?.status === 'True');
@@ -253,18 +253,18 @@ describe('a Consortium', () => {
 
   it('reports a rejected ChecklistReport and still sets the Secure condition', async () => {
     const checklist = new Checklist(operator.deps);
-    const look = async () => {
+    const reconcileChecklist = async () => {
       const { status, ...rest } = operator.deps.informers.consortiums.get({ name: consortium })!;
-      await checklist.look({ ...rest, status: { ...status, observedGeneration: 1 } });
+      await checklist.reconcile({ ...rest, status: { ...status, observedGeneration: 1 } });
     };
     await setStatus(CONSORTIUMS, consortium, { observedGeneration: 1 });
     const allow = await deny(client, consortium, CHECKLISTREPORTS);
-    await look();
+    await reconcileChecklist();
     const found = await until(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one?.status === 'False');
     expect(condition(found, 'ChecklistApplied')?.message).toMatch(/checklistreports .*not on a Friday/);
     expect(condition(found, 'Secure')).toBeDefined();
     await allow();
-    await look();
+    await reconcileChecklist();
     await until(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one === undefined);
   });
 

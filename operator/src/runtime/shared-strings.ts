@@ -1,5 +1,5 @@
 /** Shorter strings are not worth deduplicating. */
-const WORTHWHILE = 2_048;
+const MIN_SHARED_LENGTH = 2_048;
 
 /**
  * Interns long strings that many cached objects have in common. Equal strings from different API responses are
@@ -16,7 +16,7 @@ export class SharedStrings {
 
   /** Returns the interned copy of a long string, and a short string unchanged. */
   share(text: string): string {
-    if (text.length < WORTHWHILE) {
+    if (text.length < MIN_SHARED_LENGTH) {
       return text;
     }
     const known = this.#texts.get(text) ?? text;
@@ -31,7 +31,7 @@ export class SharedStrings {
   /** Interns the string values of a map. Other values are unchanged. */
   shareValues<T extends object>(values: T): T {
     const entries = Object.entries(values);
-    return entries.some(([, value]) => typeof value === 'string' && value.length >= WORTHWHILE)
+    return entries.some(([, value]) => typeof value === 'string' && value.length >= MIN_SHARED_LENGTH)
       ? (Object.fromEntries(
           entries.map(([name, value]) => [name, typeof value === 'string' ? this.share(value) : value]),
         ) as T)

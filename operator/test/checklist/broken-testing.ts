@@ -4,7 +4,7 @@
  * `*` matches every element, `+` appends to a list, and `absent` deletes. A space in the path is followed by a metric
  * series.
  */
-const BROKEN = `
+const FAULTS = `
 consortium.bft | different genesis | nodes.1.status.genesisHash | "0x02"
 consortium.bft | consensus settings | nodes.1.evidence.door.chainConfiguration.qbft.blockperiodseconds | 5
 consortium.bft | different validators | nodes.1.status.validators | ["0x1","0x2","0x3","0x4"]
@@ -184,30 +184,30 @@ hsm.redundancy | replica.*behind | signers.0.gateways.0.status.signer.replicatio
 hsm.redundancy | no attestation.*the HSM | consortium.declared.spec.attestations | []
 `;
 
-export interface Broken {
+export interface Fault {
   readonly id: string;
-  readonly words: string;
+  readonly pattern: string;
   readonly path: string;
   readonly value: string;
 }
 
-export const broken: readonly Broken[] = BROKEN.trim()
+export const injectedFaults: readonly Fault[] = FAULTS.trim()
   .split('\n')
   .map((line) => {
-    const [id = '', words = '', path = '', value = ''] = line.split(' | ');
-    return { id, words, path, value };
+    const [id = '', pattern = '', path = '', value = ''] = line.split(' | ');
+    return { id, pattern, path, value };
   });
 
 type Tree = Record<string, unknown>;
 
 /** Injects a fault in place. Paths step through a `Reading` into its value. */
-export function breakWorld(world: object, { path, value }: Pick<Broken, 'path' | 'value'>): void {
+export function injectFault(observations: object, { path, value }: Pick<Fault, 'path' | 'value'>): void {
   const [steps = '', series] = path.split(' ');
   const parts = steps.split('.');
   const last = series === undefined ? parts.pop()! : '';
   for (const place of parts.reduce<Tree[]>(
     (places, part) => places.flatMap((one) => children(one, part)),
-    [world as Tree],
+    [observations as Tree],
   )) {
     if (series !== undefined) setSeries(place as unknown as Map<string, number>, series, value);
     else setField(place, last, value);

@@ -1,14 +1,14 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { DoorEvidence, Evidence, ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { Evidence, GatewayEvidence, ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type {
-  ManagerPodSeen,
-  NodeSeen,
-  OrganizationSeen,
-  PodSeen,
-  Seen,
-  SignerSeen,
-  TesseraSeen,
+  NodeObservation,
+  Observations,
+  OrganizationObservation,
+  PodObservation,
+  SignerObservation,
+  TesseraObservation,
+  TesseraPodObservation,
 } from '../../src/controllers/checklist/observations.ts';
 import type { Reading } from '../../src/domain/backup/looks.ts';
 import { JVM_OPTIONS } from '../../src/domain/tessera/jvm-options.ts';
@@ -89,7 +89,7 @@ function process(container: string, uid: number, command: string[]): Evidence['p
 const refused = (what: string) => ({ what, status: 403, code: -32001 });
 const test = (shown: string) => ({ ok: true, shown });
 
-const doorEvidence: DoorEvidence = {
+const gatewayEvidence: GatewayEvidence = {
   time: NOW.toISOString(),
   withoutToken: { what: 'call without token', status: 401, code: -32001 },
   foreignToken: { what: 'token of a stranger', status: 401 },
@@ -133,12 +133,12 @@ function nodeEvidence(): Evidence {
       { address: '0.0.0.0', port: 8443, uid: 10003 },
     ],
     listeners: [listener('door', 8443, false), listener('ops', 9443, true)],
-    door: structuredClone(doorEvidence),
+    door: structuredClone(gatewayEvidence),
     burst: { time: NOW.toISOString(), sent: 90, refused: 30, othersServed: true },
   };
 }
 
-function pod(name: string, kubeNode: string, container: string): PodSeen {
+function pod(name: string, kubeNode: string, container: string): PodObservation {
   return {
     name: `${name}-0`,
     uid: `uid-${name}`,
@@ -228,7 +228,7 @@ function status(organization: (typeof organizations)[number]): NodeStatus {
   };
 }
 
-function node(organization: (typeof organizations)[number], index: number): NodeSeen {
+function node(organization: (typeof organizations)[number], index: number): NodeObservation {
   const name = `${organization}-validator`;
   const namespace = `demo-${organization}`;
   const first = organization === 'alpha';
@@ -254,7 +254,7 @@ function node(organization: (typeof organizations)[number], index: number): Node
   };
 }
 
-function tessera(): TesseraSeen {
+function tessera(): TesseraObservation {
   const declared = tesseraNode({
     image: IMAGE,
     keys: [{ name: 'first', hsmSealed: { signerRef: { name: 'alpha-signer' } } }],
@@ -266,7 +266,7 @@ function tessera(): TesseraSeen {
     name: 'alpha-tessera',
     organization: 'alpha',
     declared,
-    pods: [managerPod()],
+    pods: [tesseraPod()],
     keys: at([{ name: 'first', publicKey: 'PUBLIC', createdAt: '2026-05-01T00:00:00Z' }]),
     leftKeys: at([]),
     database: at([
@@ -278,7 +278,7 @@ function tessera(): TesseraSeen {
   };
 }
 
-function managerPod(): ManagerPodSeen {
+function tesseraPod(): TesseraPodObservation {
   return {
     name: 'alpha-tessera-0',
     pod: at(pod('alpha-tessera', 'machine-5', 'tessera')),
@@ -304,7 +304,7 @@ function managerPod(): ManagerPodSeen {
   };
 }
 
-function signer(gateways: SignerSeen['gateways']): SignerSeen {
+function signer(gateways: SignerObservation['gateways']): SignerObservation {
   const declared: HsmSigner = hsmSigner();
   delete (declared.spec.database as { provision?: unknown }).provision;
   return {
@@ -318,7 +318,7 @@ function signer(gateways: SignerSeen['gateways']): SignerSeen {
 }
 
 /** Observations of a consortium in which every control passes or is attested. */
-export function goodWorld(): Seen {
+export function passingObservations(): Observations {
   const subjects = [
     'host.patched',
     'client.patched',
@@ -362,7 +362,7 @@ export function goodWorld(): Seen {
     now: NOW,
     consortium: { kind: 'Consortium', namespace: '', name: 'demo', declared: consortium },
     organizations: consortium.spec.organizations.map(
-      (declared): OrganizationSeen => ({
+      (declared): OrganizationObservation => ({
         kind: 'Organization',
         namespace: `demo-${declared.name}`,
         name: declared.name,

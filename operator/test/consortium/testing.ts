@@ -55,14 +55,17 @@ export function quorumNode(ready: boolean, role: 'Validator' | 'Member' = 'Valid
 
 export function observe(of: Consortium = consortium(), change: Partial<Observation> = {}): Observation {
   const all = decideClaims(of, [], new Map()).map((claim) => ({ ...claim, state: 'ours' as const }));
-  const [segments, claims] = [all.filter(({ segment }) => segment), all.filter(({ segment }) => !segment)];
+  const [segments, claims] = [
+    all.filter(({ isTesseraNamespace }) => isTesseraNamespace),
+    all.filter(({ isTesseraNamespace }) => !isTesseraNamespace),
+  ];
   const hosted = of.spec.organizations.filter((organization) => organization.hosted);
   return {
     consortium: of,
     now,
     operator: { namespace: 'quorum-operator', serviceAccount: 'quorum-operator', clusterDomain: 'cluster.local' },
     trustSpreadSeconds: 600,
-    operatorAuthority: {
+    operatorCa: {
       caPem: fakePem('operator'),
       caNotAfter: '2036-03-01T00:00:00Z',
       renewAt: new Date('2026-05-01T00:00:00Z'),
@@ -76,13 +79,13 @@ export function observe(of: Consortium = consortium(), change: Partial<Observati
       },
     },
     claims,
-    segments,
+    tesseraClaims: segments,
     organizations: hosted.map(
       (organization): ObservedOrganization => ({
         name: organization.name,
         namespace: organizationNamespace(of, organization),
-        segment: segments.find((claim) => claim.organization === organization)?.namespace,
-        authority: { kind: 'present', value: fakePem(organization.name) },
+        tesseraNamespace: segments.find((claim) => claim.organization === organization)?.namespace,
+        ca: { kind: 'present', value: fakePem(organization.name) },
         tesseraNodes: [],
       }),
     ),

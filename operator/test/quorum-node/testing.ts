@@ -140,7 +140,7 @@ export function observe(change: Partial<NodeObservation> = {}): NodeObservation 
     },
     genesis: { sha256: 'a'.repeat(64), configHash: 'b'.repeat(64), chainId: 83210, gasLimit: '60000000' },
     directory: directory(),
-    authorities: { organization: 'PEM', operator: 'PEM' },
+    cas: { organization: 'PEM', operator: 'PEM' },
     identity: identities.alpha,
     peerService: service('10.96.0.1'),
     issuers: [],
@@ -235,11 +235,14 @@ export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
 }
 
 /** Observes a node whose pod is up to date and serving. */
-export function observeServing(change: Partial<NodeObservation> = {}, says: Partial<NodeStatus> = {}): NodeObservation {
+export function observeServing(
+  change: Partial<NodeObservation> = {},
+  gatewayStatus: Partial<NodeStatus> = {},
+): NodeObservation {
   return observe({
     statefulSet: statefulSet('one'),
     pod: pod(),
-    door: { at: NOW, status: nodeStatus(says) },
+    gateway: { at: NOW, status: nodeStatus(gatewayStatus) },
     ...change,
   });
 }

@@ -1,9 +1,9 @@
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import { DoorClient, type DoorTarget } from '../../src/domain/gateway-client/client.ts';
+import { GatewayClient, type GatewayTarget } from '../../src/domain/gateway-client/client.ts';
 import { nodeStatus } from '../quorum-node/testing.ts';
 
 /** Gateways of a chain with four validators, the first of which is `alpha-validator`. Each status request adds a block. */
-export class SealingDoors extends DoorClient {
+export class SealingGateways extends GatewayClient {
   /** Address of `alpha-validator`. */
   own = '0xa';
   /** Address of a validator that seals no blocks. */
@@ -19,7 +19,7 @@ export class SealingDoors extends DoorClient {
     return [this.own, '0xb', '0xc', '0xd'];
   }
 
-  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
+  override async status({ servername }: GatewayTarget): Promise<NodeStatus> {
     const time = new Date();
     this.#head += 1;
     return nodeStatus({
@@ -35,7 +35,7 @@ export class SealingDoors extends DoorClient {
   }
 
   override async consensus(
-    _: DoorTarget,
+    _: GatewayTarget,
     method: ConsensusMethod,
     [number]: readonly unknown[] = [],
   ): Promise<unknown> {

@@ -89,7 +89,7 @@ export function observe(change: Partial<TesseraObservation> = {}): TesseraObserv
         tesseras: ['alpha', 'bravo'].includes(organization.name) ? [tessera(organization.name)] : [],
       })),
     },
-    authorities: {
+    caBundles: {
       organization: 'PEM',
       operator: 'PEM',
       nodes: 'NODES',
@@ -99,7 +99,7 @@ export function observe(change: Partial<TesseraObservation> = {}): TesseraObserv
     signers: {},
     pods: [],
     database: { kind: 'embedded', hasPassword: true },
-    managers: ['demo-alpha/alpha-tessera', 'demo-bravo/bravo-tessera'],
+    tesseras: ['demo-alpha/alpha-tessera', 'demo-bravo/bravo-tessera'],
     ...change,
   };
 }

@@ -4,7 +4,7 @@ import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts'
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { memberDirectory } from '../../src/controllers/consortium/members.ts';
-import { VotesElsewhere } from '../../src/controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes } from '../../src/controllers/consortium/validators/controller.ts';
 import type { ControllerDeps } from '../../src/domain/deps.ts';
 import { type MemberDirectory, renderDirectory } from '../../src/domain/directory/directory.ts';
 import type { RemovalLock } from '../../src/domain/voting/removal-lock.ts';
@@ -26,7 +26,7 @@ const enodeOf = ({ identity }: Party) => `enode://${identity.publicKey}@192.0.2.
  */
 export class VotingCluster {
   readonly events: EventNote[] = [];
-  readonly votes: VotesElsewhere;
+  readonly votes: RemoteValidatorVotes;
   /** Role of all QuorumNodes in this cluster. */
   role: 'Validator' | 'Member' = 'Validator';
   /** Annotations of the Consortium. */
@@ -44,14 +44,14 @@ export class VotingCluster {
   constructor(
     here: readonly Party[],
     declared: readonly Party[],
-    doors: Pick<ControllerDeps['doors'], 'consensus'>,
+    gateways: Pick<ControllerDeps['gateways'], 'consensus'>,
     lock?: RemovalLock,
   ) {
     this.#here = here;
     this.#declared = declared;
     const informers = { of: (type: ResourceType) => this.#cache(type) };
     const events = { event: (_: KubeObject, note: EventNote) => this.events.push(note) };
-    this.votes = new VotesElsewhere({ informers, doors, events } as never, lock);
+    this.votes = new RemoteValidatorVotes({ informers, gateways, events } as never, lock);
     this.#write();
   }
 
@@ -61,9 +61,9 @@ export class VotingCluster {
   }
 
   /** Runs the validators controller once, then rewrites the directory as the Consortium controller would. */
-  async look(): Promise<void> {
+  async reconcile(): Promise<void> {
     const log = { debug: () => undefined } as never;
-    await this.votes.look(this.#consortium() as Consortium, log);
+    await this.votes.reconcile(this.#consortium() as Consortium, log);
     this.#write();
   }
 
@@ -72,7 +72,7 @@ export class VotingCluster {
   }
 
   get condition() {
-    return this.votes.standing('demo')?.condition;
+    return this.votes.state('demo')?.condition;
   }
 
   #isHere({ organization }: Party): boolean {
@@ -105,7 +105,7 @@ export class VotingCluster {
       const value = this.#here.find(({ organization }) => organization === node.organization)!.identity;
       return { ...node, key: { kind: 'present' as const, value } };
     });
-    const votes = this.votes.standing('demo');
+    const votes = this.votes.state('demo');
     this.#directory = memberDirectory({ ...observation, nodes, stored: this.#directory, votes });
   }
 

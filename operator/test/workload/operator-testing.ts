@@ -17,9 +17,9 @@ import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { pino } from 'pino';
 import { readConfig } from '../../src/base/config.ts';
 import { consortiumController } from '../../src/controllers/consortium/controller.ts';
-import { VotesElsewhere, validatorsController } from '../../src/controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes, validatorsController } from '../../src/controllers/consortium/validators/controller.ts';
 import type { ControllerDeps } from '../../src/domain/deps.ts';
-import { DoorClient } from '../../src/domain/gateway-client/client.ts';
+import { GatewayClient } from '../../src/domain/gateway-client/client.ts';
 import { Informers } from '../../src/domain/informers.ts';
 import { Applier } from '../../src/runtime/apply.ts';
 import type { Controller } from '../../src/runtime/controller.ts';
@@ -81,18 +81,18 @@ export function startOperator(
   access: string | KubeClient,
   namespace: string,
   controllers: readonly ControllerFactory[],
-  doors?: DoorClient,
+  gateways?: GatewayClient,
   environment: Record<string, string> = {},
 ): Promise<TestOperator> {
   const all = (deps: ControllerDeps): Controller[] => {
-    const votes = new VotesElsewhere(deps);
+    const votes = new RemoteValidatorVotes(deps);
     return [
       consortiumController(deps, votes),
       validatorsController(deps, votes),
       ...controllers.flatMap((make) => make(deps)),
     ];
   };
-  return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES, ...environment }, all, doors);
+  return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES, ...environment }, all, gateways);
 }
 
 /** Starts an operator with only the given controllers. */
@@ -100,7 +100,7 @@ export async function startControllers(
   access: string | KubeClient,
   environment: Record<string, string>,
   controllers: (deps: ControllerDeps) => Controller[],
-  doors = new DoorClient({ credentials: () => undefined }),
+  gateways = new GatewayClient({ credentials: () => undefined }),
 ): Promise<TestOperator> {
   const client = typeof access === 'string' ? connect({ kubeconfig: access, userAgent: FIELD_MANAGER }) : access;
   const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
@@ -113,7 +113,7 @@ export async function startControllers(
     status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
     informers: new Informers(client, { log }),
-    doors,
+    gateways,
   };
   const stop = new AbortController();
   deps.informers.start(stop.signal);

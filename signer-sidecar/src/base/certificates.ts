@@ -14,7 +14,7 @@ export interface CertificateIdentity {
   expiresAt: number;
 }
 
-export interface TrustedAuthorities {
+export interface TrustedCas {
   /** PEM, one or several certificates. */
   operatorCa: string;
   organizationCa: string;
@@ -33,10 +33,9 @@ function valid(certificate: X509Certificate, now: number): boolean {
   return Date.parse(certificate.validFrom) <= now && now < Date.parse(certificate.validTo);
 }
 
-function vouchedBy(leaf: X509Certificate, authorities: X509Certificate[], now: number): boolean {
-  return authorities.some(
-    (authority) =>
-      authority.ca && valid(authority, now) && leaf.checkIssued(authority) && leaf.verify(authority.publicKey),
+function isIssuedBy(leaf: X509Certificate, cas: X509Certificate[], now: number): boolean {
+  return cas.some(
+    (issuer) => issuer.ca && valid(issuer, now) && leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey),
   );
 }
 
@@ -49,7 +48,7 @@ function vouchedBy(leaf: X509Certificate, authorities: X509Certificate[], now: n
  */
 export function identifyCertificate(
   raw: Uint8Array,
-  trusted: TrustedAuthorities,
+  trusted: TrustedCas,
   own: { consortium: string; organization: string },
   now = Date.now(),
 ): CertificateIdentity | RpcError {
@@ -69,12 +68,12 @@ export function identifyCertificate(
     name,
     expiresAt: Date.parse(leaf.validTo),
   };
-  if (vouchedBy(leaf, parseBundle(trusted.operatorCa), now)) {
+  if (isIssuedBy(leaf, parseBundle(trusted.operatorCa), now)) {
     return role === 'operator' || role === 'monitoring'
       ? identity
       : badCertificate("the operator's CA can issue only the roles operator and monitoring");
   }
-  if (!vouchedBy(leaf, parseBundle(trusted.organizationCa), now))
+  if (!isIssuedBy(leaf, parseBundle(trusted.organizationCa), now))
     return badCertificate('it was not issued by a trusted CA');
   if (role === 'operator') return badCertificate("the role operator requires a certificate from the operator's CA");
   if (consortium !== own.consortium || organization !== own.organization) {

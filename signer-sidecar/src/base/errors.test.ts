@@ -207,27 +207,27 @@ const rows: Row[] = [
 ];
 
 test('covers every exported error function', () => {
-  const made = [errors, credentials].flatMap((module) =>
+  const exported = [errors, credentials].flatMap((module) =>
     Object.entries(module).flatMap(([name, value]) =>
       typeof value === 'function' && value !== RpcError ? [name] : [],
     ),
   );
-  expect(made.length).toBeGreaterThan(40);
-  expect([...new Set(rows.map(([name]) => name))].sort()).toEqual([...new Set(made)].sort());
+  expect(exported.length).toBeGreaterThan(40);
+  expect([...new Set(rows.map(([name]) => name))].sort()).toEqual([...new Set(exported)].sort());
 });
 
 describe.each(rows)('%s', (_, error, code, http, rest, reason, retryable) => {
   test(`${reason}: ${code}, HTTP ${http}, ${rest} under /v1`, () => {
-    const said = failure(7, error);
-    expect(said).toMatchObject({ jsonrpc: '2.0', id: 7, error: { code, data: { reason, retryable } } });
+    const response = failure(7, error);
+    expect(response).toMatchObject({ jsonrpc: '2.0', id: 7, error: { code, data: { reason, retryable } } });
     expect(error.httpStatus).toBe(http);
     const { status, body } = problem(error);
     expect({ status, body }).toMatchObject({ status: rest, body: { status: rest, code, reason, retryable } });
     // Both forms have a readable action, and neither leaks the cause.
-    for (const data of [(said as { error: { data: { action: string } } }).error.data, body as { action: string }]) {
+    for (const data of [(response as { error: { data: { action: string } } }).error.data, body as { action: string }]) {
       expect(data.action).toMatch(/^[A-Z"].{5,}[.?]$/s);
     }
     expect(error.message.length).toBeGreaterThan(8);
-    expect(JSON.stringify([said, body])).not.toContain('tls.key');
+    expect(JSON.stringify([response, body])).not.toContain('tls.key');
   });
 });

@@ -13,7 +13,7 @@ const kinds: Record<string, string> = {
 };
 
 /** Never repeats a value, which may be a secret. */
-export function faultText({ message }: Pick<z.core.$ZodIssue, 'message'>): string {
+export function describeIssue({ message }: Pick<z.core.$ZodIssue, 'message'>): string {
   const wrongType = /^Invalid input: expected (\w+), received (\w+)$/.exec(message);
   if (wrongType === null) return message;
   const [, expected, received] = wrongType as unknown as [string, string, string];

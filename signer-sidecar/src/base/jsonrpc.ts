@@ -35,8 +35,8 @@ const LARGE_ID = `${randomUUID()}:`;
 const largeIdPattern = new RegExp(`"${LARGE_ID}([-+.0-9eE]+)"`, 'g');
 
 /** Restores the request's large ids in a response text, exactly as the client wrote them. */
-export function exactIds({ largeIds }: ParsedBody, answer: string): string {
-  return largeIds ? answer.replace(largeIdPattern, '$1') : answer;
+export function exactIds({ largeIds }: ParsedBody, response: string): string {
+  return largeIds ? response.replace(largeIdPattern, '$1') : response;
 }
 
 /**

@@ -78,7 +78,7 @@ export class MemoryPool {
       const shortage = this.#shortage(taker.user, bytes, small);
       if (shortage === undefined) return true;
       const victim =
-        (shortage === 'pool' ? this.#overdue(taker) : undefined) ?? this.#lastInLine(taker, shortage, small);
+        (shortage === 'pool' ? this.#overdue(taker) : undefined) ?? this.#newestLargeRead(taker, shortage, small);
       if (victim === undefined || victim === taker) return false;
       const eviction = this.#evictions.get(victim)!;
       this.#evictions.delete(victim);
@@ -112,7 +112,7 @@ export class MemoryPool {
    * Finds the newest large read of the user who has the most. The oldest read always finishes, and no user can crowd
    * out another.
    */
-  #lastInLine(taker: Charge, shortage: 'share' | 'pool', small: boolean): Charge | undefined {
+  #newestLargeRead(taker: Charge, shortage: 'share' | 'pool', small: boolean): Charge | undefined {
     const reads: Charge[] = [];
     for (const [charge, { growing }] of this.#evictions) {
       const isLarge = charge === taker ? !small : charge.bytes > SMALL_BYTES;

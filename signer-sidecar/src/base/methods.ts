@@ -149,7 +149,7 @@ export type MethodKind =
   | { kind: 'refused'; error: RpcError };
 
 /** Whether a method neither changes state nor signs. A ticket allows only such methods. */
-export function isReading(method: string): boolean {
+export function isReadOnly(method: string): boolean {
   return method === 'eth_accounts' || (passed.has(method) && method !== 'eth_sendRawTransaction');
 }
 

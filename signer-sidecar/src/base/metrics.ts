@@ -165,7 +165,7 @@ export class Metrics {
 
   report(
     account: string,
-    seen: {
+    observed: {
       nonceGap: number;
       open: number;
       oldestSeconds: number;
@@ -175,12 +175,12 @@ export class Metrics {
       foreign: number;
     },
   ): void {
-    this.#nonceGap.set({ account }, seen.nonceGap);
-    this.#open.set({ account }, seen.open);
-    this.#oldest.set({ account }, seen.oldestSeconds);
-    this.#resent.inc({ account }, seen.resent);
-    this.#dropped.inc({ account }, seen.dropped);
-    this.#filled.inc({ account }, seen.filled);
-    this.foreign(account, seen.foreign);
+    this.#nonceGap.set({ account }, observed.nonceGap);
+    this.#open.set({ account }, observed.open);
+    this.#oldest.set({ account }, observed.oldestSeconds);
+    this.#resent.inc({ account }, observed.resent);
+    this.#dropped.inc({ account }, observed.dropped);
+    this.#filled.inc({ account }, observed.filled);
+    this.foreign(account, observed.foreign);
   }
 }

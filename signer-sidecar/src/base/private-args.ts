@@ -7,11 +7,11 @@ const MAX_RECIPIENTS = 256;
 export const MAX_PRIVATE_DATA_BYTES = 1024 * 1024;
 
 /** A Tessera public key: 32 bytes in base64. */
-const managerKey = z
+const tesseraKey = z
   .string()
   .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a Tessera public key (32 bytes in base64)');
 
-const keys = z.array(managerKey).max(MAX_RECIPIENTS);
+const keys = z.array(tesseraKey).max(MAX_RECIPIENTS);
 
 /** 0 standard, 1 party protection, 2 mandatory recipients, 3 private state validation. */
 const privacyFlag = z.union([
@@ -22,7 +22,7 @@ const privacyFlag = z.union([
 /** The private fields of a transaction. null counts as absent, as it does in geth. */
 export const privateFields = {
   privateFor: keys.nullish(),
-  privateFrom: managerKey.nullish(),
+  privateFrom: tesseraKey.nullish(),
   privacyFlag: privacyFlag.nullish(),
   mandatoryFor: keys.nullish(),
 };
@@ -51,7 +51,7 @@ const defaults = new Map<string, unknown[]>([
 ]);
 
 /** Whether this is a private field with the value that a public transaction has. `privateFor: []` is private. */
-export function asksNothingPrivate(name: string, value: unknown): boolean {
+export function isDefaultPrivateField(name: string, value: unknown): boolean {
   const field = name.toLowerCase();
   if (field === 'mandatoryfor' && Array.isArray(value)) return value.length === 0;
   const harmless = defaults.get(field);

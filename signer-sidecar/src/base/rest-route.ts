@@ -16,7 +16,7 @@ export interface RestRequest<Body = unknown> {
   host: string;
 }
 
-export interface RestAnswer {
+export interface RestResponse {
   status: number;
   /** Absent for a response without content. */
   body?: unknown;
@@ -35,7 +35,7 @@ export interface RestRoute<Body = unknown> {
   verifiesUser?: true;
   /** Absent if the route takes no body. */
   body?: z.ZodType<Body>;
-  handle(request: RestRequest<Body>): Promise<RestAnswer>;
+  handle(request: RestRequest<Body>): Promise<RestResponse>;
 
   // The remaining fields are for the OpenAPI document. The router does not enforce them.
   summary: string;

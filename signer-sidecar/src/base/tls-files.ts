@@ -1,7 +1,7 @@
 /** Reads and watches TLS files. When a Secret changes, the kubelet swaps the whole folder through a symlink. */
 import { type FSWatcher, readFileSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 
 export interface TlsFiles {
@@ -12,7 +12,7 @@ export interface TlsFiles {
 }
 
 /** Reads all files; throws an error that names the one that cannot be read. */
-export function readTlsFiles(files: DoorConfig['tls']): TlsFiles {
+export function readTlsFiles(files: GatewayConfig['tls']): TlsFiles {
   return {
     cert: read(files.certFile),
     key: read(files.keyFile),
@@ -32,7 +32,7 @@ function read(file: string): string {
 
 /** Calls `apply` whenever the files change. If the new files are invalid, the previous ones stay in use. */
 export class TlsWatcher {
-  readonly #files: DoorConfig['tls'];
+  readonly #files: GatewayConfig['tls'];
   readonly #apply: (files: TlsFiles) => void;
   readonly #log: Logger;
   readonly #watchers: FSWatcher[] = [];
@@ -42,7 +42,7 @@ export class TlsWatcher {
 
   /** @param initial the contents that are already in use */
   constructor(
-    files: DoorConfig['tls'],
+    files: GatewayConfig['tls'],
     initial: TlsFiles,
     apply: (files: TlsFiles) => void,
     log: Logger,

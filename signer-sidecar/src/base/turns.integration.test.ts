@@ -15,7 +15,7 @@ import {
   until,
 } from '../../test/gateway/door-fixture.ts';
 import { EmbeddedStore } from '../adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '../programs/door.ts';
+import { type RunningGateway, startGateway } from '../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(2_718);
@@ -24,10 +24,10 @@ const to = `0x${'44'.repeat(20)}`;
 const store = new EmbeddedStore('memory://', log);
 let pki: TestPki;
 let chain: TestChain;
-let gateway: RunningDoor;
+let gateway: RunningGateway;
 let token: string;
 
-const ask = async (body: unknown) => (await post(gateway.ports.door, pki, body, { token })).body;
+const send = async (body: unknown) => (await post(gateway.ports.door, pki, body, { token })).body;
 const nextNonce = async () => Number(await chain.rpc('eth_getTransactionCount', [from, 'pending']));
 const quantity = (number: number) => `0x${number.toString(16)}`;
 /** Builds send requests. Every second one needs no gas estimate, so it is ready before its predecessor. */
@@ -36,10 +36,10 @@ const sends = (count: number, fields: (index: number) => object = () => ({})) =>
     rpc('eth_sendTransaction', [{ from, to, ...(index % 2 === 1 && { gas: '0x186a0' }), ...fields(index) }], index),
   );
 
-async function noncesOf(answers: { result?: string; error?: { message: string } }[]): Promise<unknown[]> {
+async function noncesOf(responses: { result?: string; error?: { message: string } }[]): Promise<unknown[]> {
   const nonceOf = async (hash: unknown) =>
     ((await chain.rpc('eth_getTransactionByHash', [hash])) as { nonce: string }).nonce;
-  return Promise.all(answers.map(async ({ result, error }) => error?.message ?? Number(await nonceOf(result))));
+  return Promise.all(responses.map(async ({ result, error }) => error?.message ?? Number(await nonceOf(result))));
 }
 
 const rising = (first: number, count: number) => Array.from({ length: count }, (_, index) => first + index);
@@ -53,8 +53,8 @@ beforeAll(async () => {
     upstream: { http: chain.url },
     signer: testSigner({ name: 'default', address: from, keyId }),
   });
-  gateway = await startDoor(config, log, { hsm, store, ledger: false });
-  await until(async () => (await ask(rpc('eth_signTransaction', [{ from, to, nonce: '0x0' }]))).result);
+  gateway = await startGateway(config, log, { hsm, store, ledger: false });
+  await until(async () => (await send(rpc('eth_signTransaction', [{ from, to, nonce: '0x0' }]))).result);
 }, 120_000);
 
 afterAll(async () => {
@@ -65,26 +65,26 @@ afterAll(async () => {
 
 test('a batch gets its nonces in array order', async () => {
   const first = await nextNonce();
-  expect(await noncesOf(await ask(sends(8)))).toEqual(rising(first, 8));
+  expect(await noncesOf(await send(sends(8)))).toEqual(rising(first, 8));
 });
 
 test('a batch with consecutive nonces is accepted whole', async () => {
   const first = await nextNonce();
   const batch = sends(80, (index) => ({ nonce: quantity(first + index) }));
-  expect(await noncesOf(await ask(batch))).toEqual(rising(first, 80));
+  expect(await noncesOf(await send(batch))).toEqual(rising(first, 80));
 });
 
 test('a refused transaction does not block or reorder later ones', async () => {
   const first = await nextNonce();
   const batch = sends(4, (index) => (index === 1 ? { gas: '0x1' } : {}));
-  expect(await noncesOf(await ask(batch))).toEqual([first, 'intrinsic gas too low', first + 1, first + 2]);
+  expect(await noncesOf(await send(batch))).toEqual([first, 'intrinsic gas too low', first + 1, first + 2]);
 });
 
 test('a read in a batch sees the transactions before it and none after it', async () => {
   const first = await nextNonce();
   const count = rpc('eth_getTransactionCount', [from, 'pending']);
   const [one, two] = sends(2);
-  const [before, , between, , after] = await ask([count, one, count, two, count]);
+  const [before, , between, , after] = await send([count, one, count, two, count]);
   expect([before, between, after].map(({ result }) => Number(result))).toEqual(rising(first, 3));
 });
 
@@ -95,10 +95,10 @@ test('messages of one WebSocket get their nonces in the order they were sent', a
     headers: { authorization: `Bearer ${token}` },
   });
   await once(socket, 'open');
-  const answers: { id: number; result?: string }[] = [];
-  socket.on('message', (text) => answers.push(JSON.parse(String(text))));
+  const responses: { id: number; result?: string }[] = [];
+  socket.on('message', (text) => responses.push(JSON.parse(String(text))));
   for (const call of sends(8, (index) => ({ nonce: quantity(first + index) }))) socket.send(JSON.stringify(call));
-  await until(() => answers.length === 8);
+  await until(() => responses.length === 8);
   socket.close();
-  expect(await noncesOf(answers.sort((a, b) => a.id - b.id))).toEqual(rising(first, 8));
+  expect(await noncesOf(responses.sort((a, b) => a.id - b.id))).toEqual(rising(first, 8));
 });

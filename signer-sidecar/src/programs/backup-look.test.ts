@@ -6,7 +6,7 @@ import { store } from '@quorum-operator/common/formats/backup/destination.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { VolumeDestination } from '@quorum-operator/common/formats/backup/volume.ts';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { lookAt, runLook } from './backup-look.ts';
+import { inspectDestination, runDestinationCheck } from './backup-look.ts';
 
 let folder: string;
 let destination: VolumeDestination;
@@ -49,38 +49,38 @@ const found = (day: number, verified = true) => ({
 });
 
 it('reports no backup for an empty destination', async () => {
-  expect(await lookAt(destination)).toEqual({ damaged: [] });
+  expect(await inspectDestination(destination)).toEqual({ damaged: [] });
 });
 
 it('reports the newest restore-tested backup while a newer one is still untested', async () => {
   await backup(1, { restored: false });
-  expect(await lookAt(destination)).toEqual({ newest: found(1, false), damaged: [] });
+  expect(await inspectDestination(destination)).toEqual({ newest: found(1, false), damaged: [] });
   await backup(2);
   await backup(3);
   await backup(4, { restored: false });
-  expect(await lookAt(destination)).toEqual({ newest: found(3), damaged: [] });
+  expect(await inspectDestination(destination)).toEqual({ newest: found(3), damaged: [] });
 });
 
 it('reports the newest backup when restore tests are disabled', async () => {
   await backup(1);
   await backup(2, { restored: false, restoreTest: false });
-  expect(await lookAt(destination)).toEqual({ newest: found(2, false), damaged: [] });
+  expect(await inspectDestination(destination)).toEqual({ newest: found(2, false), damaged: [] });
 });
 
 it('reports missing and truncated archives as damaged, and falls back to an older backup', async () => {
   for (const day of [1, 2, 3]) await backup(day);
   truncateSync(archiveOf(3), 3);
   rmSync(archiveOf(2));
-  expect(await lookAt(destination)).toEqual({ newest: found(1), damaged: [nameOf(3), nameOf(2)] });
+  expect(await inspectDestination(destination)).toEqual({ newest: found(1), damaged: [nameOf(3), nameOf(2)] });
 });
 
 it('writes its findings or its error to the termination message', async () => {
   await backup(1);
-  const words = join(folder, 'words');
+  const terminationLog = join(folder, 'words');
   const place = { kind: 'volume', directory: join(folder, 'place'), claim: 'backups' };
-  await runLook(JSON.stringify(place), words);
-  expect(JSON.parse(readFileSync(words, 'utf8'))).toEqual({ newest: found(1), damaged: [] });
+  await runDestinationCheck(JSON.stringify(place), terminationLog);
+  expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ newest: found(1), damaged: [] });
   const none = { ...place, directory: join(folder, 'archive', 'none') };
-  await expect(runLook(JSON.stringify(none), words)).rejects.toThrow();
-  expect(JSON.parse(readFileSync(words, 'utf8'))).toEqual({ error: expect.stringContaining('claim backups') });
+  await expect(runDestinationCheck(JSON.stringify(none), terminationLog)).rejects.toThrow();
+  expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ error: expect.stringContaining('claim backups') });
 });

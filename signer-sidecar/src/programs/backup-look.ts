@@ -1,7 +1,7 @@
 /** Inspects a backup destination without a decryption key. Restore test results come from the marker files there. */
 import { writeFileSync } from 'node:fs';
 import { destinationSchema } from '@quorum-operator/common/contracts/backup-config.ts';
-import type { LastLook, StoredBackup, StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
+import type { StoreCheckResult, StoredBackup, StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
 import { type Destination, list, listable, readManifest } from '@quorum-operator/common/formats/backup/destination.ts';
 import { newestFirst } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
@@ -14,16 +14,21 @@ const MAX_DAMAGED = 10;
  * `backup-look`: inspects the destination in BACKUP_DESTINATION (JSON, as in a backup's configuration) and exits.
  * @param known BACKUP_KNOWN: space-separated names of the backups that the operator has recorded
  */
-export async function runLook(
+export async function runDestinationCheck(
   text: string,
   terminationLog = TERMINATION_LOG,
   known = process.env.BACKUP_KNOWN ?? '',
 ): Promise<void> {
-  const say = (words: LastLook) => writeFileSync(terminationLog, JSON.stringify(words));
+  const report = (message: StoreCheckResult) => writeFileSync(terminationLog, JSON.stringify(message));
   try {
-    say(await lookAt(openDestination(destinationSchema.parse(JSON.parse(text))), known.split(' ').filter(Boolean)));
+    report(
+      await inspectDestination(
+        openDestination(destinationSchema.parse(JSON.parse(text))),
+        known.split(' ').filter(Boolean),
+      ),
+    );
   } catch (error) {
-    say({ error: (error as Error).message.slice(0, 1000) });
+    report({ error: (error as Error).message.slice(0, 1000) });
     throw error;
   }
 }
@@ -32,7 +37,10 @@ export async function runLook(
  * Reads only manifests and file sizes, because archives can be large and network transfer costs money.
  * @param known names of the backups that the operator has recorded, newest first
  */
-export async function lookAt(destination: Destination, known: readonly string[] = []): Promise<StoreFindings> {
+export async function inspectDestination(
+  destination: Destination,
+  known: readonly string[] = [],
+): Promise<StoreFindings> {
   const { view, denied } = await listable(destination, known);
   const stored = await list(view);
   // Credentials that cannot read anything do not prove that there are no backups.

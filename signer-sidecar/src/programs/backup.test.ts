@@ -69,8 +69,8 @@ async function backup(
     );
     if (!ended) break;
   }
-  const said = readFileSync(log, 'utf8');
-  return said === '' ? undefined : (JSON.parse(said) as Outcome);
+  const message = readFileSync(log, 'utf8');
+  return message === '' ? undefined : (JSON.parse(message) as Outcome);
 }
 
 describe('failed backups', () => {
@@ -115,10 +115,13 @@ describe('a snapshot that the restore test could not open', () => {
   it('leaves the backup unverified, but retains it like a restore-tested one', async () => {
     await backup(1);
     for (const day of [2, 3, 4]) {
-      const said = await backup(day, snapshot(`s${day}`));
+      const message = await backup(day, snapshot(`s${day}`));
       const untried = `VolumeSnapshot s${day} of member: ${unopened}`;
-      expect(said).toMatchObject({ ok: true, backup: { verified: false, untried, restoreTriedAt: expect.anything() } });
-      expect(said).toHaveProperty('kept.0', { name: `nightly-2026010${day}030000`, verified: false });
+      expect(message).toMatchObject({
+        ok: true,
+        backup: { verified: false, untried, restoreTriedAt: expect.anything() },
+      });
+      expect(message).toHaveProperty('kept.0', { name: `nightly-2026010${day}030000`, verified: false });
     }
     // Two by retention, plus the last verified backup.
     expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
@@ -129,9 +132,9 @@ describe('retention', () => {
   it('reports exactly the snapshots of the backups that it deletes', async () => {
     for (const day of [1, 2, 3, 4]) {
       const name = `nightly-2026010${day}030000`;
-      const said = await backup(day, day === 2 ? {} : { snapshot: { name, node: 'member' } });
+      const message = await backup(day, day === 2 ? {} : { snapshot: { name, node: 'member' } });
       const gone = day === 3 ? { snapshots: ['nightly-20260101030000'] } : {};
-      expect(said).toEqual({ ok: true, backup: expect.anything(), kept: expect.anything(), ...gone });
+      expect(message).toEqual({ ok: true, backup: expect.anything(), kept: expect.anything(), ...gone });
     }
   });
 

@@ -29,26 +29,26 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
       if (error instanceof BackupError && error.reason === 'RestoreFailed') await tidy();
       throw error;
     });
-    log.info({ outcome }, said[step]);
-    if (outcome) say(terminationLog, outcome);
+    log.info({ outcome }, doneMessages[step]);
+    if (outcome) writeTerminationMessage(terminationLog, outcome);
   } catch (error) {
     const reason = error instanceof BackupError ? error.reason : 'BackupFailed';
     const cause = error instanceof Error ? error.message : String(error);
     const dns = step === 'copy' ? undefined : await dnsProblem();
     const message = dns ? `${dns}. ${cause}` : cause;
-    say(terminationLog, { ok: false, reason, message: message.slice(0, 2000) });
+    writeTerminationMessage(terminationLog, { ok: false, reason, message: message.slice(0, 2000) });
     log.error({ reason, err: error }, 'the backup failed');
     throw error;
   }
 }
 
-const said: Readonly<Record<BackupStep, string>> = {
+const doneMessages: Readonly<Record<BackupStep, string>> = {
   copy: 'chain data copied',
   write: 'backup written',
   unpack: 'chain data unpacked for the restore test',
   prove: 'restore test finished',
 };
 
-function say(file: string, outcome: Outcome): void {
+function writeTerminationMessage(file: string, outcome: Outcome): void {
   if (existsSync(file)) writeFileSync(file, JSON.stringify(outcome));
 }

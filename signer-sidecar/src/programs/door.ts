@@ -1,6 +1,6 @@
 /** The `door` subcommand: wires up the gateway, starts it without waiting for its dependencies, and shuts it down. */
 import { hostname } from 'node:os';
-import { type DoorConfig, readDoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { type GatewayConfig, readGatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import { type LineOutput, noOutput } from '@quorum-operator/common/formats/logs/output.ts';
@@ -13,10 +13,10 @@ import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
 import { openForwarding } from '../domain/forward/open.ts';
 import { startLedger } from '../domain/ledger/run.ts';
 import { CANARY } from '../server/evidence/canary.ts';
-import type { Door } from '../server/gateway/door.ts';
+import type { Gateway } from '../server/gateway/door.ts';
 import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
 import { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
-import { nodeAnswers, nodeListens, ProbeServer, warmUp } from '../server/ops/probes.ts';
+import { nodeListens, nodeResponds, ProbeServer, warmUp } from '../server/ops/probes.ts';
 import { createOpsListener, createUserListener } from './gateway-listeners.ts';
 import { type SignerOverrides, startSigner } from './gateway-signer.ts';
 
@@ -33,14 +33,14 @@ const CLEANUP_MS = 5_000;
 const WARM_UP_MS = 15_000;
 
 /** Replacement parts and timings, mostly for tests. */
-export interface DoorOverrides extends SignerOverrides {
+export interface GatewayOverrides extends SignerOverrides {
   /** Output for ledger event lines. They are discarded by default. */
   ledgerOutput?: LineOutput;
   /** Disables the ledger observer, which sends its own requests to the node. */
   ledger?: false;
   tlsPollMs?: number;
   /** Polling interval for the nodes. */
-  lookMs?: number;
+  pollMs?: number;
   drain?: Partial<DrainTimes>;
   /** Minimum duration of the preStop hook. */
   preStopMs?: number;
@@ -48,7 +48,7 @@ export interface DoorOverrides extends SignerOverrides {
   warmUpMs?: number;
 }
 
-export interface RunningDoor {
+export interface RunningGateway {
   ports: { door: number; ops: number; probes: number };
   metrics: Metrics;
   /** Moves clients to other gateways, finishes what is in flight, and stops the HSM and the database. Takes at most 29 s. */
@@ -58,14 +58,18 @@ export interface RunningDoor {
 /**
  * @throws Error if a TLS file cannot be read or a port is taken; all other dependencies are awaited in the background
  */
-export async function startDoor(config: DoorConfig, log: Logger, overrides: DoorOverrides = {}): Promise<RunningDoor> {
+export async function startGateway(
+  config: GatewayConfig,
+  log: Logger,
+  overrides: GatewayOverrides = {},
+): Promise<RunningGateway> {
   let tls = readTlsFiles(config.tls);
   const metrics = new Metrics();
   const forwarding = openForwarding(config, () => tls, metrics, log, overrides);
   const { state, own, close: closeForwarding } = forwarding;
-  const responds = nodeAnswers(own);
+  const responds = nodeResponds(own);
   const listens = config.upstream === null ? responds : nodeListens(config.upstream.http);
-  let serving: { door: Door; warm(): boolean } | undefined;
+  let serving: { door: Gateway; warm(): boolean } | undefined;
   const probes = new ProbeServer({
     ready: async () => serving?.warm() === true && (await responds()),
     geth: listens,
@@ -80,14 +84,14 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
   const issuers = new FollowedIssuers(config.issuers, process.env[ISSUERS_FILE_VARIABLE], log);
   const parts = { config, tls: () => tls, forwarding, signing, issuers, metrics, log };
-  const { listener: door, tracing } = createUserListener(parts, { ...defaultDrainTimes, ...overrides.drain });
+  const { listener: gateway, tracing } = createUserListener(parts, { ...defaultDrainTimes, ...overrides.drain });
   const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
   const dns = new DnsWatch();
   const statusWithDns = { get: async () => ({ ...(await status.get()), ...dns.status() }) };
   let listening = { users: config.listen.door.port, ops: config.listen.ops.port };
   const ops = createOpsListener(parts, statusWithDns, () => listening);
   const reload = (files: typeof tls) => {
-    door.reload(files);
+    gateway.reload(files);
     ops.reload(files);
     tls = files;
   };
@@ -95,10 +99,10 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
   let nodeUp = false;
   const watchNode = setInterval(async () => {
     nodeUp = await responds();
-  }, overrides.lookMs ?? 5_000).unref();
+  }, overrides.pollMs ?? 5_000).unref();
   metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
-  listening = { users: await door.listen(), ops: await ops.listen() };
-  serving = { door, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
+  listening = { users: await gateway.listen(), ops: await ops.listen() };
+  serving = { door: gateway, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
   const ports = { door: listening.users, ops: listening.ops, probes: probesPort };
   const ledgerOutput = overrides.ledgerOutput ?? noOutput;
   const ledger =
@@ -112,7 +116,7 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
     probes.drain();
     clearInterval(watchNode);
     dns.stop();
-    await door.drain();
+    await gateway.drain();
     await ledger?.stop();
     await signing?.stop();
     watcher.close();
@@ -127,8 +131,8 @@ export async function startDoor(config: DoorConfig, log: Logger, overrides: Door
 }
 
 /** `door --config F`: runs until SIGTERM or SIGINT. */
-export async function runDoor(configFile: string): Promise<void> {
-  const config = readDoorConfig(configFile);
+export async function runGateway(configFile: string): Promise<void> {
+  const config = readGatewayConfig(configFile);
   const { consortium, organization, name, role } = config.node;
   const writer = [consortium, organization, role === 'Signer' ? hostname() : name, Date.now().toString(36)].join('/');
   const chained = new ChainedLog(process.stdout, writer, CANARY);
@@ -136,7 +140,12 @@ export async function runDoor(configFile: string): Promise<void> {
   // In a node's pod SIGTERM comes after geth has exited, and waiting then would keep a validator out of consensus.
   // There geth's preStop hook has waited for the endpoint's removal.
   const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };
-  const door = await startDoor(config, log, { chained, ledgerOutput: chained.output, drain, warmUpMs: WARM_UP_MS });
+  const gateway = await startGateway(config, log, {
+    chained,
+    ledgerOutput: chained.output,
+    drain,
+    warmUpMs: WARM_UP_MS,
+  });
   const signal = await new Promise<string>((resolve) => {
     process.once('SIGTERM', resolve);
     process.once('SIGINT', resolve);
@@ -149,6 +158,6 @@ export async function runDoor(configFile: string): Promise<void> {
     },
     drain.maxMs + drain.graceMs + CLEANUP_MS,
   );
-  await door.stop();
+  await gateway.stop();
   clearTimeout(forced);
 }

@@ -1,5 +1,5 @@
 /** Builds a gateway's two TLS listeners: one for users, and one for the operator and monitoring. */
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 import type { StatusPoller } from '../adapters/geth/status-poller.ts';
 import type { Metrics } from '../base/metrics.ts';
@@ -12,7 +12,7 @@ import { Tracing } from '../domain/tracing/tracing.ts';
 import { EvidenceCollector } from '../server/evidence/collector.ts';
 import { Authenticator } from '../server/gateway/authenticate.ts';
 import { Dispatcher } from '../server/gateway/dispatch.ts';
-import { Door } from '../server/gateway/door.ts';
+import { Gateway } from '../server/gateway/door.ts';
 import type { DrainTimes } from '../server/gateway/drain.ts';
 import type { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
 import { RestRouter } from '../server/gateway/rest.ts';
@@ -20,7 +20,7 @@ import { OpsServer } from '../server/ops/server.ts';
 import type { Signing } from './gateway-signer.ts';
 
 export interface ListenerParts {
-  config: DoorConfig;
+  config: GatewayConfig;
   /** Returns the current TLS files, which change on reload. */
   tls: () => TlsFiles;
   forwarding: Forwarding;
@@ -35,7 +35,7 @@ export interface ListenerParts {
 export function createUserListener(
   { config, tls, forwarding, signing, issuers, metrics, log }: ListenerParts,
   drainTimes: DrainTimes,
-): { listener: Door; tracing: Tracing | undefined } {
+): { listener: Gateway; tracing: Tracing | undefined } {
   const { nodes, privates, state } = forwarding;
   const { signer, tickets, disabled } = signing ?? {};
   const authenticator = new Authenticator(issuers, tickets, config.node, tls);
@@ -47,7 +47,7 @@ export function createUserListener(
   const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!, forwarding.beforeReplay) : undefined;
   const dispatcher = new Dispatcher({ nodes, privates, state, filters, tracing, signer, disabled, metrics, log });
   const rest = new RestRouter(signing?.routes ?? []);
-  const listener = new Door({
+  const listener = new Gateway({
     config,
     tls: tls(),
     authenticator,
@@ -79,7 +79,7 @@ export function createOpsListener(
       { name: 'door', port: ports().users, mutual: false },
       { name: 'ops', port: ports().ops, mutual: true },
     ],
-    door: { config, issuers: () => issuers.issuers, port: () => ports().users, tls, chain: own },
+    gateway: { config, issuers: () => issuers.issuers, port: () => ports().users, tls, chain: own },
     selfTests: signing?.selfTests,
   });
   return new OpsServer({

@@ -1,6 +1,6 @@
 /** Wires up the signing side of a gateway: database, tokens, policies, users, audit log and REST routes. */
 import { hostname, tmpdir } from 'node:os';
-import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
@@ -63,7 +63,7 @@ export interface Signing {
 
 /** The dependencies that a signer's components share. */
 interface SignerParts extends Tokens {
-  config: DoorConfig;
+  config: GatewayConfig;
   signerConfig: SignerConfig;
   forwarding: Forwarding;
   store: Store;
@@ -73,7 +73,7 @@ interface SignerParts extends Tokens {
 }
 
 export async function startSigner(
-  config: DoorConfig,
+  config: GatewayConfig,
   forwarding: Forwarding,
   metrics: Metrics,
   log: Logger,

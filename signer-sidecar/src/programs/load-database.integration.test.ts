@@ -13,7 +13,7 @@ import { runLoadDatabase } from './load-database.ts';
 const folder = mkdtempSync(join(tmpdir(), 'backup-load-'));
 const log = pino({ level: 'silent' });
 const dump = join(folder, 'signer-s.ndjson');
-let made: string;
+let original: string;
 const closing: (() => Promise<unknown>)[] = [];
 
 const config = (database: object, file = dump) => {
@@ -44,8 +44,8 @@ beforeAll(async () => {
   await database.exec(`INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
     VALUES ('${account}', 'default', '01', 83210, 'g', 'c'); INSERT INTO nonces VALUES ('${account}', 9007199254740993)`);
   await database.close();
-  made = await dumpOf({ kind: 'embedded', directory });
-  writeFileSync(dump, made);
+  original = await dumpOf({ kind: 'embedded', directory });
+  writeFileSync(dump, original);
 });
 afterAll(async () => {
   for (const close of closing) await close();
@@ -56,14 +56,14 @@ describe('load-database', () => {
   it('restores a dump into an empty embedded database, and refuses a second load', async () => {
     const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
-    expect(await dumpOf(database)).toBe(made);
+    expect(await dumpOf(database)).toBe(original);
     await expect(runLoadDatabase(config(database))).rejects.toThrow(/not empty: table \w+/);
-    expect(await dumpOf(database)).toBe(made);
+    expect(await dumpOf(database)).toBe(original);
   });
 
   it('refuses a truncated dump and leaves the database empty', async () => {
     const short = join(folder, 'short');
-    writeFileSync(short, made.split('\n').slice(0, -2).join('\n'));
+    writeFileSync(short, original.split('\n').slice(0, -2).join('\n'));
     const database = { kind: 'embedded', directory: join(folder, 'third') } as const;
     await expect(runLoadDatabase(config(database, short))).rejects.toThrow('truncated');
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
@@ -83,7 +83,7 @@ describe('load-database', () => {
       const postgres = await TestPostgres.start();
       closing.push(() => postgres.stop());
       expect(await runLoadDatabase(config(postgres.config))).toMatchObject({ nonces: 1 });
-      expect(await dumpOf(postgres.config)).toBe(made);
+      expect(await dumpOf(postgres.config)).toBe(original);
       await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow(/not empty: table \w+/);
     },
     120_000,

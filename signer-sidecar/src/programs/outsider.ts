@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import type { OutsiderFindings } from '@quorum-operator/common/contracts/evidence.ts';
+import type { IngressProbeFindings } from '@quorum-operator/common/contracts/evidence.ts';
 import { reach, reachRequest } from '../server/evidence/reach.ts';
 
 /** The kubelet copies up to 4 KiB of this file into the pod's status. */
@@ -10,7 +10,7 @@ const TERMINATION_LOG = '/dev/termination-log';
  * results in its termination message.
  * @throws Error for a malformed target
  */
-export async function runOutsider(
+export async function runIngressProbe(
   text: string,
   write = (line: string) => writeFileSync(TERMINATION_LOG, line),
 ): Promise<void> {
@@ -23,6 +23,6 @@ export async function runOutsider(
     });
   const found = await reach(targets, 3_000);
   const indices = (outcome: string) => found.flatMap((one, index) => (one.outcome === outcome ? [index] : []));
-  const findings: OutsiderFindings = { open: indices('open'), closed: indices('closed') };
+  const findings: IngressProbeFindings = { open: indices('open'), closed: indices('closed') };
   write(JSON.stringify(findings));
 }

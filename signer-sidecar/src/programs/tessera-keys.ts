@@ -13,12 +13,12 @@ export async function runTesseraKeys(configFile: string): Promise<void> {
   try {
     await provideKeys(readTesseraKeysConfig(configFile), log);
   } catch (error) {
-    leaveWord((error as Error).message);
+    writeTerminationMessage((error as Error).message);
     throw error;
   }
 }
 
-function leaveWord(message: string): void {
+function writeTerminationMessage(message: string): void {
   try {
     writeFileSync(TERMINATION_LOG, message.slice(0, 2_000), { flag: 'r+' });
   } catch {

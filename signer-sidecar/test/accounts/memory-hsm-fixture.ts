@@ -3,7 +3,7 @@ import type { HsmClient } from '../../src/adapters/hsm/types.ts';
 import type { Account } from '../../src/domain/accounts/accounts.ts';
 
 /** Disables scheduled audit checkpoints, for tests that count signatures. */
-export const noCheckpoints = { firstEntries: 1e9, everyEntries: 1e9, everySeconds: 1e9, lookMs: 1e6 };
+export const noCheckpoints = { firstEntries: 1e9, everyEntries: 1e9, everySeconds: 1e9, pollMs: 1e6 };
 
 /** An HSM test double with one in-memory key, for tests of nonces and crashes. */
 export class MemoryHsm implements HsmClient {

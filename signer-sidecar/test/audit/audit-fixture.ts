@@ -6,9 +6,9 @@ import {
   type ChainedEntry,
   type Checkpoint,
   checkpointDigest,
-  formerHash,
   GENESIS,
   type Head,
+  legacyEntryHash,
   type SignedCheckpoint,
   sha256,
 } from '@quorum-operator/common/formats/audit/chain.ts';
@@ -48,10 +48,10 @@ export class TestLog {
   }
 
   /** Appends an entry in format 1. */
-  formerEntry(writer: string): void {
+  format1Entry(writer: string): void {
     const { sequence, hash: previous } = this.#heads.get(writer) ?? { sequence: 0, hash: GENESIS };
     const entry = JSON.stringify({ action: 'transaction', subject: 'alice' });
-    const hash = formerHash(previous, sequence + 1, entry);
+    const hash = legacyEntryHash(previous, sequence + 1, entry);
     const line = canonicalJson({ entry, hash, previous, sequence: sequence + 1, writer });
     this.#add({ writer, sequence: sequence + 1, hash }, line);
   }

@@ -49,9 +49,9 @@ export function searchFiles(folder: string, secrets: readonly string[]): { found
   const walk = (path: string): void => {
     for (const name of readdirSync(path)) {
       const child = join(path, name);
-      const seen = statSync(child, { throwIfNoEntry: false });
-      if (seen?.isDirectory()) walk(child);
-      else if (seen?.isFile()) {
+      const stats = statSync(child, { throwIfNoEntry: false });
+      if (stats?.isDirectory()) walk(child);
+      else if (stats?.isFile()) {
         files += 1;
         found.push(...searchBytes(child, readFileSync(child), secrets));
       }

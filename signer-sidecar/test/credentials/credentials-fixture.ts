@@ -9,7 +9,7 @@ import type { Identity } from '../../src/base/identity.ts';
 import { Scopes } from '../../src/base/scopes.ts';
 import { AuditLog } from '../../src/domain/audit/log.ts';
 import { Access } from '../../src/domain/credentials/access.ts';
-import { type Asker, Organization } from '../../src/domain/credentials/organization.ts';
+import { Organization, type Requester } from '../../src/domain/credentials/organization.ts';
 import { Sessions } from '../../src/domain/credentials/sessions.ts';
 import { SharedPinMemory } from '../../src/domain/credentials/shared-pin-memory.ts';
 import type { ThrottleOptions } from '../../src/domain/credentials/throttle.ts';
@@ -42,7 +42,7 @@ export function identity(subject: string, scope = 'rpc://eth_*'): Identity {
   return { kind: 'token', issuer: ISSUER, subject, scopes, expiresAt: Date.now() + 3_600_000 };
 }
 
-export const asker = (subject: string, method = 'test'): Asker => ({
+export const requester = (subject: string, method = 'test'): Requester => ({
   identity: identity(subject, 'rpc://eth_* signer:admin'),
   rules: [],
   method,
@@ -59,7 +59,7 @@ interface SidecarOptions {
 }
 
 /** One gateway's HSM process and credential services. Several may share a database and a token. */
-export class TestSidecar {
+export class TestCredentialServices {
   readonly hsm: AccountHsm;
   readonly organization: Organization;
   readonly access: Access;
@@ -76,10 +76,10 @@ export class TestSidecar {
     this.users = new Users(organization, this.access);
   }
 
-  static async start(token: TestToken, store: Store, options: SidecarOptions = {}): Promise<TestSidecar> {
+  static async start(token: TestToken, store: Store, options: SidecarOptions = {}): Promise<TestCredentialServices> {
     const { softhsm, ...plain } = token.options;
     const directory = options.directory ?? softhsm!.directory;
-    return TestSidecar.startWith({ ...plain, softhsm: { ...softhsm!, directory } }, store, options);
+    return TestCredentialServices.startWith({ ...plain, softhsm: { ...softhsm!, directory } }, store, options);
   }
 
   /** Starts with any token. A PIN file in the options is ignored. */
@@ -103,7 +103,7 @@ export class TestSidecar {
       ...(options.now === undefined ? {} : { now: options.now }),
     });
     while (!hsm.idle()) await new Promise((resolve) => setTimeout(resolve, 10));
-    return new TestSidecar(hsm, organization, logged);
+    return new TestCredentialServices(hsm, organization, logged);
   }
 
   /** Returns the number of login attempts on the token. */

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type DoorConfig,
-  type DoorConfigInput,
-  parseDoorConfig,
+  type GatewayConfig,
+  type GatewayConfigInput,
+  parseGatewayConfig,
 } from '@quorum-operator/common/contracts/door-config.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { FetchRequest, JsonRpcProvider } from 'ethers';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 
@@ -26,10 +26,10 @@ export const nodeUri = (role: string, organization = 'alpha') => `quorum-operato
 /** The organization's and the operator's CAs, and the gateway's certificate files as kubelet mounts them. */
 export class TestPki {
   readonly directory = mkdtempSync(join(tmpdir(), 'quorum-door-'));
-  readonly organization: Authority;
-  readonly operator: Authority;
+  readonly organization: Ca;
+  readonly operator: Ca;
 
-  private constructor(organization: Authority, operator: Authority) {
+  private constructor(organization: Ca, operator: Ca) {
     this.organization = organization;
     this.operator = operator;
   }
@@ -37,7 +37,7 @@ export class TestPki {
   static async create(): Promise<TestPki> {
     const now = new Date();
     const [organization, operator] = await Promise.all(
-      ['organization', 'operator'].map((commonName) => createAuthority({ commonName, now, days: 2 })),
+      ['organization', 'operator'].map((commonName) => createCa({ commonName, now, days: 2 })),
     );
     const pki = new TestPki(organization!, operator!);
     writeFileSync(pki.file('organization-ca.crt'), pki.organization.certificatePem);
@@ -57,9 +57,9 @@ export class TestPki {
     writeFileSync(this.file('tls.crt'), certificatePem);
   }
 
-  issue(authority: Authority, uri: string) {
+  issue(ca: Ca, uri: string) {
     return issueCertificate({
-      authority,
+      ca,
       now: new Date(),
       days: 1,
       commonName: 'test',
@@ -70,7 +70,7 @@ export class TestPki {
     });
   }
 
-  get tls(): DoorConfig['tls'] {
+  get tls(): GatewayConfig['tls'] {
     return {
       certFile: this.file('tls.crt'),
       keyFile: this.file('tls.key'),
@@ -87,7 +87,7 @@ export class TestPki {
 export type TokenMaker = (subject: string, scope: string, changes?: Record<string, unknown>) => Promise<string>;
 
 /** Creates an issuer with one ES256 key. */
-export async function makeIssuer(): Promise<{ config: DoorConfigInput['issuers']; token: TokenMaker }> {
+export async function makeIssuer(): Promise<{ config: GatewayConfigInput['issuers']; token: TokenMaker }> {
   const { publicKey, privateKey } = await generateKeyPair('ES256', { extractable: true });
   const key = { ...(await exportJWK(publicKey)), kid: 'one', alg: 'ES256' } as { kty: 'EC' };
   const token: TokenMaker = (sub, scope, changes = {}) =>
@@ -99,8 +99,8 @@ export async function makeIssuer(): Promise<{ config: DoorConfigInput['issuers']
 
 /** Resolves the binary instead of its npm launcher, so that signals reach it. */
 function anvilBinary(): string {
-  const machine = process.arch === 'x64' ? 'amd64' : process.arch;
-  const found = createRequire(import.meta.url).resolve(`@foundry-rs/anvil-${process.platform}-${machine}/package.json`);
+  const arch = process.arch === 'x64' ? 'amd64' : process.arch;
+  const found = createRequire(import.meta.url).resolve(`@foundry-rs/anvil-${process.platform}-${arch}/package.json`);
   return join(dirname(found), 'bin', 'anvil');
 }
 
@@ -164,9 +164,9 @@ export class TestChain {
 }
 
 /** Builds a gateway configuration with ephemeral ports. */
-export function testConfig(pki: TestPki, changes: Partial<DoorConfigInput>): DoorConfig {
+export function testConfig(pki: TestPki, changes: Partial<GatewayConfigInput>): GatewayConfig {
   const any = { host: '127.0.0.1', port: 0 };
-  const input: DoorConfigInput = {
+  const input: GatewayConfigInput = {
     node: { name: 'alpha-member', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
     chain: { chainId: CHAIN_ID, genesisSha256: 'genesis', configHash: 'config' },
     listen: { door: any, ops: any, probes: any },
@@ -174,10 +174,10 @@ export function testConfig(pki: TestPki, changes: Partial<DoorConfigInput>): Doo
     logging: { level: 'silent' },
     ...changes,
   };
-  return parseDoorConfig(input, 'test');
+  return parseGatewayConfig(input, 'test');
 }
 
-type SignerInput = NonNullable<DoorConfigInput['signer']>;
+type SignerInput = NonNullable<GatewayConfigInput['signer']>;
 
 /** A signer with a database in memory. Its HSM settings are placeholders for a gateway that is given an HSM client. */
 export function testSigner(account: SignerInput['accounts'][number], changes: Partial<SignerInput> = {}): SignerInput {
@@ -276,17 +276,17 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
  * @param token JWT with the scope signer:admin
  * @returns the session's secret
  */
-export async function beginAndOpen(port: number, pki: TestPki, token: string, pin: string): Promise<string> {
+export async function bootstrapAndOpenSession(port: number, pki: TestPki, token: string, pin: string): Promise<string> {
   const password = 'correct horse battery staple';
-  const ask = async (path: string, body: object) => {
+  const create = async (path: string, body: object) => {
     const reply = await post(port, pki, body, { path, token });
     if (![201, 409].includes(reply.status)) throw new Error(`${path} was refused: ${reply.status} ${reply.text}`);
     return reply.body;
   };
   for (const deadline = performance.now() + 170_000; ; await sleep(100)) {
     try {
-      await ask('/v1/bootstrap', { pin, password });
-      const { secret } = await ask('/v1/sessions', { password, seconds: 3_600 });
+      await create('/v1/bootstrap', { pin, password });
+      const { secret } = await create('/v1/sessions', { password, seconds: 3_600 });
       return secret;
     } catch (error) {
       if (performance.now() > deadline) throw error;

@@ -1,5 +1,13 @@
 /** Enrolls users at a gateway through the REST API: bootstrap with the PIN, invitations and sessions. */
-import { beginAndOpen, ISSUER, post, type Reply, type TestPki, type TokenMaker, until } from './door-fixture.ts';
+import {
+  bootstrapAndOpenSession,
+  ISSUER,
+  post,
+  type Reply,
+  type TestPki,
+  type TokenMaker,
+  until,
+} from './door-fixture.ts';
 
 const PASSWORD = 'correct horse battery staple';
 
@@ -25,10 +33,10 @@ export class TestUsers {
   }
 
   /** @param pin the account token's PIN */
-  static async begin(port: number, pki: TestPki, token: TokenMaker, pin: string): Promise<TestUsers> {
+  static async bootstrap(port: number, pki: TestPki, token: TokenMaker, pin: string): Promise<TestUsers> {
     const subject = 'adele';
     const bearer = await token(subject, 'signer:admin rpc://eth_*');
-    const session = await beginAndOpen(port, pki, bearer, pin);
+    const session = await bootstrapAndOpenSession(port, pki, bearer, pin);
     return new TestUsers(port, pki, token, { subject, token: bearer, session });
   }
 

@@ -100,7 +100,7 @@ export function observe(
     holder,
     chainKey,
     log: silent,
-    options: { retryMs: 50, lookMs: 50, ...rest },
+    options: { retryMs: 50, pollMs: 50, ...rest },
     ...(now === undefined ? {} : { now }),
   });
   return {
@@ -109,7 +109,7 @@ export function observe(
     lines,
     texts,
     settle: async () => {
-      while (await observer.turn());
+      while (await observer.step());
     },
     metric: (name, labels = {}) => metricOf(registry, name, labels),
   };

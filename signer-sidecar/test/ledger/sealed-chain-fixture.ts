@@ -126,10 +126,10 @@ export class SealedChain {
     for (const deadline = performance.now() + seconds * 1000; performance.now() < deadline; await sleep(100)) {
       if (await holds().catch(() => false)) return;
     }
-    throw new Error(`not within ${seconds} s: ${what}; ${await this.standing()}`);
+    throw new Error(`not within ${seconds} s: ${what}; ${await this.describeNodes()}`);
   }
 
-  async standing(): Promise<string> {
+  async describeNodes(): Promise<string> {
     const running = this.nodes.filter(({ server }) => server !== undefined).length;
     return `block ${this.#blocks.length - 1}, ${running} of ${this.nodes.length} nodes run`;
   }

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { PostgresClient } from '../../src/adapters/store/postgres-client.ts';
 import { PostgresLogin } from '../../src/adapters/store/postgres-login.ts';
@@ -88,14 +88,14 @@ export class TestPostgres {
 
   async #create(): Promise<void> {
     const now = new Date();
-    const authority = await createAuthority({ commonName: 'organization', now, days: 1 });
+    const ca = await createCa({ commonName: 'organization', now, days: 1 });
     const issue = (commonName: string, usages: ('server' | 'client')[]) =>
-      issueCertificate({ authority, now, days: 1, commonName, uris: [], dnsNames: ['localhost'], usages });
+      issueCertificate({ ca, now, days: 1, commonName, uris: [], dnsNames: ['localhost'], usages });
     const [server, client] = await Promise.all([issue('localhost', ['server']), issue(USER, ['client'])]);
     const data = join(this.directory, 'data');
     mkdirSync(data, { mode: 0o700 });
     const files: Record<(typeof FILES)[number], string> = {
-      'ca.crt': authority.certificatePem,
+      'ca.crt': ca.certificatePem,
       'server.crt': server.certificatePem,
       'server.key': server.keyPem,
       'client.crt': client.certificatePem,

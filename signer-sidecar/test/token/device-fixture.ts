@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ITemplate, KeyType, MechanismEnum, ObjectClass, type Session, type SessionObject } from 'graphene-pk11';
-import { tokensOf } from '../../src/adapters/hsm/module.ts';
+import { listTokens } from '../../src/adapters/hsm/module.ts';
 import { softHsmConfigFile, writeSoftHsmConfig } from '../../src/adapters/hsm/softhsm.ts';
 import { withLogin, withModule } from '../../src/domain/token/logins.ts';
 import { SOFTHSM_MODULE } from './softhsm-fixture.ts';
@@ -43,7 +43,7 @@ export class SoftDevice {
     for (const [label, pin] of Object.entries(DEVICE_PINS)) {
       execFileSync('softhsm2-util', ['--init-token', '--free', '--label', label, '--pin', pin, '--so-pin', 'officer']);
     }
-    for (const { label, serial, initialized } of await withModule(SOFTHSM_MODULE, tokensOf)) {
+    for (const { label, serial, initialized } of await withModule(SOFTHSM_MODULE, listTokens)) {
       if (initialized) device.serials[label as Label] = serial;
     }
     return device;

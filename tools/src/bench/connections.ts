@@ -19,7 +19,7 @@ export interface Endpoint {
 class Connection {
   readonly #socket: Socket;
   #received = '';
-  #answer: PromiseWithResolvers<string> | undefined;
+  #response: PromiseWithResolvers<string> | undefined;
   #failure: Error | undefined;
 
   constructor(socket: Socket) {
@@ -32,9 +32,9 @@ class Connection {
 
   send(request: string): Promise<string> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    this.#answer = Promise.withResolvers();
+    this.#response = Promise.withResolvers();
     this.#socket.write(request);
-    return this.#answer.promise;
+    return this.#response.promise;
   }
 
   close(): void {
@@ -43,7 +43,7 @@ class Connection {
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#answer?.reject(error);
+    this.#response?.reject(error);
   }
 
   #read(chunk: Buffer): void {
@@ -56,7 +56,7 @@ class Connection {
       this.#fail(new Error(`the answer has no Content-Length: ${this.#received}`));
     } else if (body.length >= Number(length)) {
       this.#received = '';
-      this.#answer?.resolve(body);
+      this.#response?.resolve(body);
     }
   }
 }

@@ -3,12 +3,16 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import type { DatabaseConfig, DoorConfig, DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type {
+  DatabaseConfig,
+  GatewayConfig,
+  GatewayConfigInput,
+} from '@quorum-operator/common/contracts/door-config.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { until } from '@quorum-operator/common/test/programs/process.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   post,
   rpc,
@@ -28,14 +32,14 @@ const TRANSFER = '0xa9059cbb';
 export interface GatewayOptions {
   readonly token: TestToken;
   readonly database: DatabaseConfig;
-  readonly upstream: DoorConfigInput['upstream'];
+  readonly upstream: GatewayConfigInput['upstream'];
   /** The only contract whose `transfer` the policy allows. */
   readonly receiver: string;
-  readonly logLevel: DoorConfig['logging']['level'];
+  readonly logLevel: GatewayConfig['logging']['level'];
   readonly nodeFlags?: readonly string[];
   /** A command that runs the gateway as its own process, such as `MemoryCgroup.launcher`. */
   readonly launcher?: readonly string[];
-  readonly tracing?: DoorConfigInput['tracing'];
+  readonly tracing?: GatewayConfigInput['tracing'];
 }
 
 export interface Gateway {
@@ -77,7 +81,12 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     const bearer = await issuer.token('alice', 'rpc://eth_* signer:admin', {
       exp: Math.floor(Date.now() / 1000) + 3_600,
     });
-    const session = await beginAndOpen(port, pki, bearer, readFileSync(options.token.pinFile, 'utf8').trim());
+    const session = await bootstrapAndOpenSession(
+      port,
+      pki,
+      bearer,
+      readFileSync(options.token.pinFile, 'utf8').trim(),
+    );
     const fields = { from: address, to: options.receiver, data: TRANSFER, gas: '0xea60', nonce: '0x0' };
     const signs = async () => {
       const headers = { 'quorum-session': session };
@@ -99,7 +108,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
 function writeConfig(
   { token, database, upstream, receiver, logLevel, tracing }: GatewayOptions,
   pki: TestPki,
-  issuers: DoorConfigInput['issuers'],
+  issuers: GatewayConfigInput['issuers'],
   port: number,
 ): string {
   const payments = policy.parse({

@@ -6,7 +6,7 @@
  */
 import { provideGoQuorum } from '../goquorum/binary.ts';
 import { type Bench, selectBenches } from './bench.ts';
-import { awayBench, haltBench, rollOutBench } from './consensus/consensus.ts';
+import { haltBench, outageBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
 import { historyBench } from './gateway/history.ts';
@@ -33,7 +33,7 @@ const benches: readonly Bench[] = [
   bringUpBench,
   steadyBench,
   rollOutBench,
-  awayBench,
+  outageBench,
   haltBench,
 ];
 const names = process.argv.slice(2);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Fields of /proc/<pid>/stat. */
-interface ProcessFacts {
+interface ProcessStat {
   readonly pid: number;
   readonly parent: number;
   readonly command: string;
@@ -15,7 +15,7 @@ interface ProcessFacts {
 
 let ticksPerSecond: number | undefined;
 
-function factsOf(pid: number): ProcessFacts | undefined {
+function readStat(pid: number): ProcessStat | undefined {
   ticksPerSecond ??= Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
   let line: string;
   try {
@@ -34,14 +34,14 @@ function factsOf(pid: number): ProcessFacts | undefined {
 
 /** Returns a process's user plus system CPU time, or 0 if it has exited. */
 export function cpuSeconds(pid: number): number {
-  return factsOf(pid)?.cpuSeconds ?? 0;
+  return readStat(pid)?.cpuSeconds ?? 0;
 }
 
 /** Lists a process's current descendants, optionally only those named `command`. */
 export function descendants(ancestor: number, command?: string): number[] {
   const all = readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => factsOf(Number(name)) ?? []);
+    .flatMap((name) => readStat(Number(name)) ?? []);
   const below = new Set([ancestor]);
   for (let grown = true; grown; ) {
     const found = all.filter(({ pid, parent }) => below.has(parent) && !below.has(pid));
@@ -63,7 +63,7 @@ export function cpuSecondsOf(pids: readonly number[]): number {
  */
 export function treeCpuSeconds(ancestor: number): number {
   return [ancestor, ...descendants(ancestor)]
-    .flatMap((pid) => factsOf(pid) ?? [])
+    .flatMap((pid) => readStat(pid) ?? [])
     .reduce((sum, facts) => sum + facts.cpuSeconds + facts.exitedCpuSeconds, 0);
 }
 

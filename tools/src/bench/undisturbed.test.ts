@@ -9,11 +9,11 @@ it('parses total and steal time from /proc/stat', () => {
 
 /** Runs `undisturbed` on measurements that return 1, 2, 3, …, with `stolen[i]` of 100 ticks stolen in each. */
 async function measured(stolen: readonly number[]): Promise<{ result: number; lines: number }> {
-  let [times, looks, taken] = [0, 0, 0];
+  let [times, reads, taken] = [0, 0, 0];
   const lines: string[] = [];
   const now = () => {
-    if (looks++ % 2 === 1) taken += stolen[times - 1]!;
-    return { total: Math.floor(looks / 2) * 100, stolen: taken };
+    if (reads++ % 2 === 1) taken += stolen[times - 1]!;
+    return { total: Math.floor(reads / 2) * 100, stolen: taken };
   };
   const result = await undisturbed(
     async () => ++times,

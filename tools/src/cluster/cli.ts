@@ -11,7 +11,7 @@ const USAGE = `usage: node tools/src/cluster/cli.ts <command> <name>
   kubectl <name> <args>   run kubectl against the cluster
   helm <name> <args>      run helm against the cluster`;
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -19,27 +19,27 @@ async function main(command: string, name: string, args: string[]): Promise<numb
   switch (command) {
     case 'up': {
       const nodes = args[0] === undefined ? {} : { nodes: Number(args[0]) };
-      const cluster = await openCluster({ name, ...nodes, log: say });
-      say(`${name} (${cluster.kind}): kubectl --kubeconfig ${cluster.kubeconfig} get pods -A`);
+      const cluster = await openCluster({ name, ...nodes, log: print });
+      print(`${name} (${cluster.kind}): kubectl --kubeconfig ${cluster.kubeconfig} get pods -A`);
       return 0;
     }
     case 'down': {
-      const cluster = await findCluster(name, say);
+      const cluster = await findCluster(name, print);
       if (cluster) await cluster.down();
-      else say(`${name}: cluster not found`);
+      else print(`${name}: cluster not found`);
       return 0;
     }
     case 'status':
       return status(name);
     case 'kubectl':
     case 'helm': {
-      const cluster = await findCluster(name, say);
+      const cluster = await findCluster(name, print);
       if (!cluster) throw new Error(`${name}: cluster not found. Start it with: up ${name}`);
-      const program = (await ensurePrograms([command], say))[command];
+      const program = (await ensurePrograms([command], print))[command];
       return interactive(program, [`--kubeconfig=${cluster.kubeconfig}`, ...args]);
     }
     default:
-      say(USAGE);
+      print(USAGE);
       return 2;
   }
 }
@@ -49,15 +49,15 @@ async function status(name: string): Promise<number> {
   const local = await localStatus(name);
   if (local.kind === 'running') {
     const dead = local.dead.length > 0 ? `, but ${local.dead.join(', ')} exited. Logs are in ${local.paths.logs}` : '';
-    say(`${name} (local): running on 127.0.0.1:${local.state.port}${dead}`);
+    print(`${name} (local): running on 127.0.0.1:${local.state.port}${dead}`);
     return dead ? 1 : 0;
   }
   if (local.kind === 'broken') {
-    say(`${name} (local): not running, but leftover state exists. Use up to recreate it, or down to delete it`);
+    print(`${name} (local): not running, but leftover state exists. Use up to recreate it, or down to delete it`);
     return 1;
   }
   const cluster = await findCluster(name);
-  say(cluster ? `${name} (${cluster.kind}): exists` : `${name}: cluster not found`);
+  print(cluster ? `${name} (${cluster.kind}): exists` : `${name}: cluster not found`);
   return cluster ? 0 : 3;
 }
 

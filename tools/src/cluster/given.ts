@@ -12,8 +12,8 @@ import { findCluster } from './find.ts';
 /**
  * Connects to an existing cluster, which `down` leaves in place. Throws if its kubeconfig or API server is unreachable.
  */
-export async function givenCluster(options: OpenOptions): Promise<Cluster> {
-  const kubeconfig = options.kubeconfig ?? usualKubeconfig();
+export async function existingCluster(options: OpenOptions): Promise<Cluster> {
+  const kubeconfig = options.kubeconfig ?? defaultKubeconfig();
   await access(kubeconfig).catch(() => {
     throw new Error(`cannot read kubeconfig ${kubeconfig}. Specify another file, or set KUBECONFIG`);
   });
@@ -67,7 +67,7 @@ async function currentContext(kubeconfig: string): Promise<string> {
 /**
  * Returns the default kubeconfig. KUBECONFIG may list several files, but --kubeconfig takes only one, so use the first.
  */
-function usualKubeconfig(): string {
+function defaultKubeconfig(): string {
   const named = (process.env.KUBECONFIG ?? '').split(delimiter).filter(Boolean)[0];
   return named ?? join(homedir(), '.kube', 'config');
 }

@@ -28,15 +28,15 @@ export async function kindObstacle(): Promise<string | undefined> {
  */
 export async function openKind(name: string, log: Log): Promise<Cluster> {
   const { kind } = await ensurePrograms(['kind'], log);
-  const cluster = present(name, kind, log);
+  const cluster = clusterHandle(name, kind, log);
   const directory = clusterDirectory(name);
   const unfinished = join(directory, 'unfinished');
   const waiting = (pid: number) => log(`waiting for process ${pid}, which has locked cluster ${name}`);
   return withLock(`${directory}.lock`, waiting, async () => {
     if (await exists(name, kind)) {
-      if (!(await isThere(unfinished))) {
+      if (!(await fileExists(unfinished))) {
         await mkdir(directory, { recursive: true });
-        await run(kind, ['export', 'kubeconfig', `--name=${inKind(name)}`, `--kubeconfig=${cluster.kubeconfig}`]);
+        await run(kind, ['export', 'kubeconfig', `--name=${kindName(name)}`, `--kubeconfig=${cluster.kubeconfig}`]);
         log(`${name}: already up`);
         return cluster;
       }
@@ -47,7 +47,13 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
     log(`${name}: creating a cluster with kind${image ? ` from ${image}` : ''} (the first run pulls the node image)`);
     await mkdir(directory, { recursive: true });
     await writeFile(unfinished, '');
-    const create = ['create', 'cluster', `--name=${inKind(name)}`, `--kubeconfig=${cluster.kubeconfig}`, '--wait=180s'];
+    const create = [
+      'create',
+      'cluster',
+      `--name=${kindName(name)}`,
+      `--kubeconfig=${cluster.kubeconfig}`,
+      '--wait=180s',
+    ];
     if (image) create.push(`--image=${image}`);
     const { code, stderr } = await run(kind, create, { allowFailure: true });
     if (code !== 0) {
@@ -63,14 +69,14 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
 export async function findKind(name: string, log: Log): Promise<Cluster | undefined> {
   const kind = await findTool('kind');
   if (kind === undefined || (await kindObstacle()) || !(await exists(name, kind))) return undefined;
-  return present(name, kind, log);
+  return clusterHandle(name, kind, log);
 }
 
 async function exists(name: string, kind: string): Promise<boolean> {
-  return (await run(kind, ['get', 'clusters'])).stdout.split('\n').includes(inKind(name));
+  return (await run(kind, ['get', 'clusters'])).stdout.split('\n').includes(kindName(name));
 }
 
-function present(name: string, kind: string, log: Log): Cluster {
+function clusterHandle(name: string, kind: string, log: Log): Cluster {
   const kubeconfig = join(clusterDirectory(name), 'kubeconfig');
   return {
     ...clusterCommands({ kubeconfig }, log),
@@ -78,9 +84,9 @@ function present(name: string, kind: string, log: Log): Cluster {
     kind: 'kind',
     kubeconfig,
     async loadImages(archives) {
-      const there = await imagesOf(`${inKind(name)}-control-plane`);
-      for (const image of archives.filter((one) => !there.has(one.name))) {
-        await run(kind, ['load', 'image-archive', image.file, `--name=${inKind(name)}`]);
+      const loaded = await imagesOf(`${kindName(name)}-control-plane`);
+      for (const image of archives.filter((one) => !loaded.has(one.name))) {
+        await run(kind, ['load', 'image-archive', image.file, `--name=${kindName(name)}`]);
       }
     },
     async down() {
@@ -104,17 +110,17 @@ function reasonOf(stderr: string): string {
 
 async function remove(name: string, kind: string): Promise<void> {
   const directory = clusterDirectory(name);
-  await run(kind, ['delete', 'cluster', `--name=${inKind(name)}`, `--kubeconfig=${join(directory, 'kubeconfig')}`]);
+  await run(kind, ['delete', 'cluster', `--name=${kindName(name)}`, `--kubeconfig=${join(directory, 'kubeconfig')}`]);
   await rm(directory, { recursive: true, force: true });
 }
 
-async function isThere(file: string): Promise<boolean> {
+async function fileExists(file: string): Promise<boolean> {
   return access(file).then(
     () => true,
     () => false,
   );
 }
 
-function inKind(name: string): string {
+function kindName(name: string): string {
   return `quorum-operator-${name}`;
 }

@@ -4,7 +4,7 @@ import { possibleProvider } from './provider.ts';
 const [noDocker, noRoot] = ['kind needs Docker, which is not installed', 'a local cluster needs root'];
 
 /** @param docker whether the Docker engine responds @param root whether a local cluster can run */
-const machine = (docker: boolean, root: boolean) => ({
+const host = (docker: boolean, root: boolean) => ({
   kind: async () => (docker ? undefined : noDocker),
   local: async () => (root ? undefined : noRoot),
 });
@@ -17,10 +17,10 @@ describe('provider selection', () => {
     { prefer: 'kind', docker: true, root: true, made: 'kind' },
     { prefer: 'kind', docker: false, root: true, made: 'local' },
   ] as const)('chooses $made if $prefer is preferred (Docker: $docker, root: $root)', async (one) => {
-    expect(await possibleProvider(one.prefer, machine(one.docker, one.root))).toEqual({ kind: one.made });
+    expect(await possibleProvider(one.prefer, host(one.docker, one.root))).toEqual({ kind: one.made });
   });
 
   test('reports every obstacle if no provider is available', async () => {
-    expect(await possibleProvider('local', machine(false, false))).toEqual({ why: `${noRoot}; ${noDocker}` });
+    expect(await possibleProvider('local', host(false, false))).toEqual({ why: `${noRoot}; ${noDocker}` });
   });
 });

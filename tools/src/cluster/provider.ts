@@ -1,6 +1,6 @@
 import type { Cluster, OpenOptions } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from './find.ts';
-import { givenCluster } from './given.ts';
+import { existingCluster } from './given.ts';
 import { kindObstacle, openKind } from './kind.ts';
 import { localObstacle } from './local/cluster.ts';
 import { openLocal } from './local/provider.ts';
@@ -11,9 +11,9 @@ type Obstacles = Readonly<Record<'kind' | 'local', () => Promise<string | undefi
 const obstaclesHere: Obstacles = { kind: kindObstacle, local: async () => localObstacle() };
 
 /** Returns the provider in QUORUM_E2E_PROVIDER. */
-export function askedProvider(): 'kind' | 'local' | undefined {
-  const asked = process.env.QUORUM_E2E_PROVIDER;
-  return asked === 'kind' || asked === 'local' ? asked : undefined;
+export function requestedProvider(): 'kind' | 'local' | undefined {
+  const requested = process.env.QUORUM_E2E_PROVIDER;
+  return requested === 'kind' || requested === 'local' ? requested : undefined;
 }
 
 /** Returns the preferred provider if it can run here, else the other one, else the reasons why neither can. */
@@ -39,7 +39,7 @@ async function firstPossible(order: readonly ('kind' | 'local')[], obstacles: Ob
  * Docker, or local as root on Linux). Throws a one-line error with what each provider lacks.
  */
 export async function openCluster(options: OpenOptions): Promise<Cluster> {
-  if (options.context !== undefined || options.kubeconfig !== undefined) return givenCluster(options);
+  if (options.context !== undefined || options.kubeconfig !== undefined) return existingCluster(options);
   const running = await findCluster(options.name, options.log);
   const possible = running
     ? await firstPossible([running.kind === 'kind' ? 'kind' : 'local'], obstaclesHere)

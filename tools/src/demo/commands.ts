@@ -14,7 +14,7 @@ export interface Workstation {
 export const TOKEN_PROGRAM = 'demo-token';
 export const RECEIVER = '0x000000000000000000000000000000000000bEEF';
 
-export function filesOf(directory: string): Record<'bin' | 'login' | 'password' | 'url' | 'erc20', string> {
+export function workstationFiles(directory: string): Record<'bin' | 'login' | 'password' | 'url' | 'erc20', string> {
   return {
     bin: join(directory, 'bin'),
     login: join(directory, 'login.json'),
@@ -35,17 +35,17 @@ export function clusterFlags({ kubeconfig, context }: Workstation): string[] {
 
 /** The flags of `kubectl quorum proxy` that sign in as alice. */
 export function userFlags({ directory }: Workstation): string[] {
-  const files = filesOf(directory);
+  const files = workstationFiles(directory);
   return ['-n', organizationNamespace('alpha'), '--token-command', TOKEN_PROGRAM, '--password-file', files.password];
 }
 
-const pathOf = ({ directory }: Workstation): string => `PATH=${quote(filesOf(directory).bin)}:"$PATH"`;
+const pathOf = ({ directory }: Workstation): string => `PATH=${quote(workstationFiles(directory).bin)}:"$PATH"`;
 
 export function proxyCommand(workstation: Workstation): string {
   const flags = [
     ...userFlags(workstation),
     '--url-file',
-    filesOf(workstation.directory).url,
+    workstationFiles(workstation.directory).url,
     ...clusterFlags(workstation),
   ];
   return `${pathOf(workstation)} kubectl quorum proxy ${flags.map(quote).join(' ')}`;
@@ -55,11 +55,11 @@ export function proxyCommand(workstation: Workstation): string {
 export function curlCommand({ directory }: Workstation, from: string): string {
   const transaction = { from, to: RECEIVER, data: `0x${Buffer.from('hello').toString('hex')}` };
   const request = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_sendTransaction', params: [transaction] });
-  const url = `"$(cat ${quote(filesOf(directory).url)})"`;
+  const url = `"$(cat ${quote(workstationFiles(directory).url)})"`;
   return `curl --noproxy 127.0.0.1 ${url} -H 'content-type: application/json' -d ${quote(request)}`;
 }
 
-export function lookAround(workstation: Workstation): string[] {
+export function inspectionCommands(workstation: Workstation): string[] {
   const context = workstation.context === undefined ? '' : ` --context ${quote(workstation.context)}`;
   const commands = [
     'get quorum -A',

@@ -8,7 +8,7 @@ import { RECEIVER } from './commands.ts';
 
 const DECIMALS = 6;
 const SUPPLY = '1000';
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const erc20 = new Interface(['function balanceOf(address) view returns (uint256)']);
 
 type Log = (line: string) => void;
@@ -22,13 +22,13 @@ interface Receipt {
 
 /** Repeats `attempt` until it has a result. */
 async function eventually<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     const result = await attempt();
     if (result !== undefined) return result;
     await sleep(500);
   }
-  throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}`);
+  throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${what}`);
 }
 
 async function post<T>(url: string, body: object, headers: Record<string, string> = {}): Promise<T> {
@@ -36,18 +36,18 @@ async function post<T>(url: string, body: object, headers: Record<string, string
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify(body),
-    signal: AbortSignal.timeout(PATIENCE_MS),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   });
   return (await response.json()) as T;
 }
 
 /** Sends a JSON-RPC request and retries retryable errors, because Tessera needs a few seconds to find its peers. */
 export async function call<T>(url: string, method: string, ...params: unknown[]): Promise<T> {
-  type Answer = { result: T; error?: { message: string; data?: { retryable?: boolean } } };
+  type Reply = { result: T; error?: { message: string; data?: { retryable?: boolean } } };
   const once = { 'idempotency-key': crypto.randomUUID() };
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {
-    const { result, error } = await post<Answer>(url, { jsonrpc: '2.0', id: 1, method, params }, once);
+    const { result, error } = await post<Reply>(url, { jsonrpc: '2.0', id: 1, method, params }, once);
     if (error === undefined) return result;
     if (error.data?.retryable !== true || performance.now() > deadline) throw new Error(`${method}: ${error.message}`);
     await sleep(1_000);
@@ -55,9 +55,9 @@ export async function call<T>(url: string, method: string, ...params: unknown[])
 }
 
 /** @throws unless the transaction is mined and succeeds */
-export async function receiptOf(url: string, hash: string): Promise<Receipt> {
-  const ask = async () => (await call<Receipt | null>(url, 'eth_getTransactionReceipt', hash)) ?? undefined;
-  const receipt = await eventually(`receipt of ${hash}`, ask);
+export async function waitForReceipt(url: string, hash: string): Promise<Receipt> {
+  const readReceipt = async () => (await call<Receipt | null>(url, 'eth_getTransactionReceipt', hash)) ?? undefined;
+  const receipt = await eventually(`receipt of ${hash}`, readReceipt);
   if (receipt.status !== '0x1') throw new Error(`transaction ${hash} failed`);
   return receipt;
 }
@@ -72,7 +72,7 @@ async function reachBlock(url: string, block: string): Promise<void> {
 /** Deploys a token whose whole supply belongs to `from`. */
 export async function deployToken(url: string, from: string, privateFor?: readonly string[]): Promise<Receipt> {
   const data = tokenCreation(from, parseUnits(SUPPLY, DECIMALS));
-  return receiptOf(url, await call<string>(url, 'eth_sendTransaction', { from, data, privateFor }));
+  return waitForReceipt(url, await call<string>(url, 'eth_sendTransaction', { from, data, privateFor }));
 }
 
 /** Returns a balance in token units, or undefined if the node sees no such contract. */
@@ -86,9 +86,9 @@ async function balanceOf(url: string, token: string, holder: string): Promise<st
 export async function showTransfers(url: string, from: string, log: Log): Promise<string> {
   const { contractAddress: token } = await deployToken(url, from);
   log(`deployed an ERC-20 token at ${token}; alpha holds ${SUPPLY}`);
-  type Answer = { state?: string; hash?: string; received?: string; reason?: string; detail?: string };
+  type Reply = { state?: string; hash?: string; received?: string; reason?: string; detail?: string };
   const transfer = (amount: string) =>
-    post<Answer>(`${url}/v1/transfers`, { token, receiver: RECEIVER, amount, amountUnits: 'token', wait: 60 });
+    post<Reply>(`${url}/v1/transfers`, { token, receiver: RECEIVER, amount, amountUnits: 'token', wait: 60 });
 
   const sent = await transfer('12.5');
   if (sent.state !== 'mined' || sent.received !== parseUnits('12.5', DECIMALS).toString()) {

@@ -3,7 +3,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, imageOf } from './install.ts';
 import { jsonLines, removeJobs, runJobs } from './jobs.ts';
-import { CLIENT_NAMESPACE, doorUrl, organizationCa, organizationNamespace } from './network.ts';
+import { CLIENT_NAMESPACE, gatewayUrl, organizationCa, organizationNamespace } from './network.ts';
 import { ADMIN_SCOPE, type Issuer, USER_SCOPE } from './users.ts';
 
 /** The user who bootstraps an organization in the demo and invites the others. */
@@ -31,7 +31,7 @@ export async function enrolUsers(
   const { organization } = issuer;
   const namespace = organizationNamespace(organization);
   const all = [ADMINISTRATOR, ...new Set(users)];
-  const passwords = await passwordsOf(cluster, organization, all);
+  const passwords = await ensurePasswords(cluster, organization, all);
   const name = (user: string) => `${cluster.name} ${organization} ${signer} ${user}`;
   if (all.every((user) => enrolled.has(name(user)))) return passwords;
   const people = await Promise.all(
@@ -49,7 +49,7 @@ export async function enrolUsers(
     image: imageOf(images, 'fixture-client'),
     args: ['enrol'],
     env: {
-      URL: doorUrl(organization, node),
+      URL: gatewayUrl(organization, node),
       PIN_FILE: '/run/client/pin',
       USERS_FILE: '/run/client/users.json',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
@@ -71,7 +71,7 @@ export async function enrolUsers(
 }
 
 /** Returns the stored passwords, generating one for each new user. */
-async function passwordsOf(
+async function ensurePasswords(
   cluster: Cluster,
   organization: string,
   users: readonly string[],

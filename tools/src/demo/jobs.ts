@@ -110,7 +110,7 @@ export async function runJobs(
   const run = randomUUID();
   const labelled = jobs.map((job) => ({ ...job, labels: { ...(job.labels ?? CLIENT), run } }));
   await applyManifests(cluster, labelled.flatMap(jobManifests), as);
-  const succeeded = await allEnded(cluster, jobs, `run=${run}`, timeoutSeconds);
+  const succeeded = await waitForJobs(cluster, jobs, `run=${run}`, timeoutSeconds);
   return Promise.all(
     jobs.map(async (job) => {
       const { name, namespace } = job;
@@ -132,7 +132,7 @@ function outcome(job: ClientJob, { status = {} }: Pod): boolean | undefined {
 }
 
 /** Waits for all Jobs to finish, and returns whether each succeeded. */
-async function allEnded(
+async function waitForJobs(
   cluster: Cluster,
   jobs: readonly ClientJob[],
   selector: string,

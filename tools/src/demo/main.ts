@@ -7,13 +7,13 @@ import { rm } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '../cluster/find.ts';
-import { askedProvider, openCluster } from '../cluster/provider.ts';
-import { curlCommand, lookAround, proxyCommand, type Workstation } from './commands.ts';
+import { openCluster, requestedProvider } from '../cluster/provider.ts';
+import { curlCommand, inspectionCommands, proxyCommand, type Workstation } from './commands.ts';
 import { buildNetworkImages, type Images, installedImages, installOperator, loadNetworkImages } from './install.ts';
 import { applyExample, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
-import { tryRefused } from './refusals.ts';
+import { tryUnauthorizedAccess } from './refusals.ts';
 import { checklistSummary, showContracts, withProxies } from './tour.ts';
 import { sendTransactions } from './transact.ts';
 import type { Issuer } from './users.ts';
@@ -62,7 +62,7 @@ async function transact(cluster: Cluster, images: Images, issuer: Issuer, output
   return account;
 }
 
-const isGiven = options.context !== undefined || options.kubeconfig !== undefined;
+const usesExistingCluster = options.context !== undefined || options.kubeconfig !== undefined;
 
 function printNextSteps(workstation: Workstation, account: string, output: Output): void {
   const down = `npm run demo -- --down${options.name === 'demo' ? '' : ` --name ${options.name}`}`;
@@ -70,8 +70,8 @@ function printNextSteps(workstation: Workstation, account: string, output: Outpu
   output.block(
     [
       'Look around:',
-      ...lookAround(workstation).map((command) => `  ${command}`),
-      `Remove the ${isGiven ? 'credentials' : 'cluster and the credentials'}:`,
+      ...inspectionCommands(workstation).map((command) => `  ${command}`),
+      `Remove the ${usesExistingCluster ? 'credentials' : 'cluster and the credentials'}:`,
       `  ${down}`,
       '',
       'To send your own transaction, start the proxy. It prints a URL for any Ethereum tool:',
@@ -90,7 +90,7 @@ async function down(): Promise<void> {
   const directory = demoDirectory(options.name);
   await rm(directory, { recursive: true, force: true });
   output.line(`no credentials remain in ${directory}`);
-  if (isGiven) {
+  if (usesExistingCluster) {
     throw new Error(
       '--down only removes clusters that the demo created. To clean up your own cluster, use kubectl delete and helm uninstall.',
     );
@@ -114,8 +114,8 @@ async function up(): Promise<void> {
   const directory = demoDirectory(options.name);
   const { name, context, kubeconfig, registry } = options;
   const log = output.line;
-  const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: askedProvider(), log });
-  const running = isGiven || (await findCluster(name)) ? await open() : undefined;
+  const open = (): Promise<Cluster> => openCluster({ name, context, kubeconfig, prefer: requestedProvider(), log });
+  const running = usesExistingCluster || (await findCluster(name)) ? await open() : undefined;
   // Creating a cluster takes longest, so start now, unless --no-stand-ins may still abort the demo.
   const opening = running ?? (options['no-stand-ins'] ? undefined : inBackground(open()));
   const found = await findParts(log);
@@ -138,7 +138,7 @@ async function up(): Promise<void> {
   await waitReady(cluster, output, Number(options.timeout));
 
   // One attempt waits for a connection timeout, so run them all concurrently with the next steps.
-  const attempts = inBackground(tryRefused(cluster, images, 'alpha', 'alpha-member'));
+  const attempts = inBackground(tryUnauthorizedAccess(cluster, images, 'alpha', 'alpha-member'));
 
   output.step('5. Three users of alpha, one HSM account, two nodes');
   const alpha = issuers.get('alpha') as Issuer;
@@ -153,8 +153,8 @@ async function up(): Promise<void> {
 
   output.step('8. Unauthorized access attempts');
   const refusals = await attempts;
-  for (const { attempt, refused, answer } of refusals) {
-    output.line(refused ? `refused: ${attempt}` : `NOT REFUSED: ${attempt}: ${answer}`);
+  for (const { attempt, refused, response } of refusals) {
+    output.line(refused ? `refused: ${attempt}` : `NOT REFUSED: ${attempt}: ${response}`);
   }
   if (refusals.some(({ refused }) => !refused)) throw new Error('an unauthorized access attempt was not refused');
 

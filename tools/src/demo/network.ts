@@ -5,7 +5,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { JWK } from 'jose';
 import { applyManifests, EXAMPLE, namespace } from './install.ts';
 import type { Output, Progress } from './output.ts';
-import { createLoginKey, type Issuer, issuerOf } from './users.ts';
+import { createIssuer, createLoginKey, type Issuer } from './users.ts';
 
 export const CONSORTIUM = 'demo';
 export const CLIENT_NAMESPACE = 'quorum-clients';
@@ -32,14 +32,14 @@ export async function applyExample(cluster: Cluster, manifests?: readonly object
 export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>> {
   await applyManifests(cluster, [namespace(CLIENT_NAMESPACE)]);
   const issuers = await Promise.all(
-    ORGANIZATIONS.map(async (name) => issuerOf(CONSORTIUM, name, await loginKey(cluster, name))),
+    ORGANIZATIONS.map(async (name) => createIssuer(CONSORTIUM, name, await loginKey(cluster, name))),
   );
-  await applyManifests(cluster, issuers.map(usersOf));
+  await applyManifests(cluster, issuers.map(jwksConfigMap));
   return new Map(issuers.map((issuer) => [issuer.organization, issuer]));
 }
 
 /** Builds the ConfigMap with the public keys of an organization's token issuer. */
-export function usersOf({ organization, jwks }: Issuer): ConfigMap {
+export function jwksConfigMap({ organization, jwks }: Issuer): ConfigMap {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -153,7 +153,7 @@ async function showProgress(cluster: Cluster, output: Output, signal: AbortSigna
 }
 
 /** Returns the in-cluster HTTPS URL of a node's gateway. */
-export function doorUrl(organization: string, node: string): string {
+export function gatewayUrl(organization: string, node: string): string {
   return `https://${node}.${organizationNamespace(organization)}.svc:8443`;
 }
 

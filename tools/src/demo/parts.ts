@@ -4,7 +4,7 @@ import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { localObstacle } from '../cluster/local/cluster.ts';
 import { goQuorumInPath, namedGoQuorum } from '../goquorum/binary.ts';
 import { findEngine } from '../images/engine.ts';
-import { unfitNative } from '../images/native.ts';
+import { nativeIncompatibility } from '../images/native.ts';
 import { type Availability, commandsOf, type EngineCommands, OFFICIAL, obtainImage } from '../images/official.ts';
 
 /** Name of a part, which is also its key under `images` in the chart's values. */
@@ -66,7 +66,7 @@ function partOf(image: string, found: Availability): Part {
 
 async function fittingGoQuorum(env: NodeJS.ProcessEnv, architecture: string, log: Log): Promise<string | undefined> {
   const file = await goQuorumInPath(env);
-  const problem = file && (await unfitNative(file, architecture));
+  const problem = file && (await nativeIncompatibility(file, architecture));
   if (!problem) return file;
   log(`${file} cannot run in a container: ${problem}`);
   return undefined;

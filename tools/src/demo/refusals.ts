@@ -1,10 +1,10 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, imageOf, namespace } from './install.ts';
 import { type ClientJob, jsonLines, runJobs } from './jobs.ts';
-import { CLIENT_NAMESPACE, CONSORTIUM, doorUrl, organizationCa, organizationNamespace } from './network.ts';
-import { createLoginKey, issuerOf, USER_SCOPE } from './users.ts';
+import { CLIENT_NAMESPACE, CONSORTIUM, gatewayUrl, organizationCa, organizationNamespace } from './network.ts';
+import { createIssuer, createLoginKey, USER_SCOPE } from './users.ts';
 
-export const STRANGER_NAMESPACE = 'quorum-strangers';
+export const UNAUTHORIZED_NAMESPACE = 'quorum-strangers';
 
 export interface Refusal {
   /** Description of the access attempt. */
@@ -12,7 +12,7 @@ export interface Refusal {
   /** Whether it was refused in the expected way. */
   readonly refused: boolean;
   /** The response or error. */
-  readonly answer: string;
+  readonly response: string;
 }
 
 function probeJob(name: string, job: Partial<ClientJob> & Pick<ClientJob, 'image' | 'env'>): ClientJob {
@@ -23,13 +23,18 @@ function probeJob(name: string, job: Partial<ClientJob> & Pick<ClientJob, 'image
  * Tries a request without a token, a request with a forged token, and a connection from a namespace that is not
  * allowed.
  */
-async function doorRefusals(cluster: Cluster, images: Images, organization: string, node: string): Promise<Refusal[]> {
-  await applyManifests(cluster, [namespace(STRANGER_NAMESPACE)]);
+async function gatewayRefusals(
+  cluster: Cluster,
+  images: Images,
+  organization: string,
+  node: string,
+): Promise<Refusal[]> {
+  await applyManifests(cluster, [namespace(UNAUTHORIZED_NAMESPACE)]);
   const image = imageOf(images, 'fixture-client');
   const ca = await organizationCa(cluster, organization);
-  const env = { URL: doorUrl(organization, node), NODE_EXTRA_CA_CERTS: '/run/client/ca.crt', TIMEOUT_MS: '15000' };
-  const stranger = await issuerOf(CONSORTIUM, organization, await createLoginKey());
-  const foreignToken = await stranger.token('mallory', USER_SCOPE);
+  const env = { URL: gatewayUrl(organization, node), NODE_EXTRA_CA_CERTS: '/run/client/ca.crt', TIMEOUT_MS: '15000' };
+  const untrustedIssuer = await createIssuer(CONSORTIUM, organization, await createLoginKey());
+  const foreignToken = await untrustedIssuer.token('mallory', USER_SCOPE);
   const results = await runJobs(cluster, [
     probeJob('probe-no-token', { image, env, files: { 'ca.crt': ca } }),
     probeJob('probe-foreign-token', {
@@ -37,24 +42,24 @@ async function doorRefusals(cluster: Cluster, images: Images, organization: stri
       env: { ...env, TOKEN_FILE: '/run/client/token' },
       files: { 'ca.crt': ca, token: foreignToken },
     }),
-    probeJob('probe-stranger', { image, env, files: { 'ca.crt': ca }, namespace: STRANGER_NAMESPACE }),
+    probeJob('probe-stranger', { image, env, files: { 'ca.crt': ca }, namespace: UNAUTHORIZED_NAMESPACE }),
   ]);
   const [noToken, foreign, unreachable] = results.map(({ log }) => jsonLines(log).at(-1) ?? { log });
   return [
     {
       attempt: `call to ${node} without a token`,
       refused: noToken?.status === 401 && JSON.stringify(noToken).includes('-32001'),
-      answer: JSON.stringify(noToken),
+      response: JSON.stringify(noToken),
     },
     {
       attempt: `call to ${node} with a token signed by an unknown key`,
       refused: foreign?.status === 401 && JSON.stringify(foreign).includes('-32001'),
-      answer: JSON.stringify(foreign),
+      response: JSON.stringify(foreign),
     },
     {
       attempt: `connection to ${node} from a pod that rpc.clients does not list`,
       refused: unreachable?.connected === false && unreachable.error === 'timeout',
-      answer: JSON.stringify(unreachable),
+      response: JSON.stringify(unreachable),
     },
   ];
 }
@@ -78,21 +83,21 @@ async function apiRefusals(cluster: Cluster, organization: string, node: string)
     attempts.map(async ([attempt, args]) => {
       const { code, stderr } = await cluster.kubectl(args, { allowFailure: true, timeoutMs: 20_000 });
       const refused = code !== 0 && /ValidatingAdmissionPolicy|denied request|break-glass/i.test(stderr);
-      return { attempt, refused, answer: stderr.trim().split('\n').at(-1) ?? '' };
+      return { attempt, refused, response: stderr.trim().split('\n').at(-1) ?? '' };
     }),
   );
 }
 
 /** Makes real unauthorized access attempts, and reports whether each was refused. */
-export async function tryRefused(
+export async function tryUnauthorizedAccess(
   cluster: Cluster,
   images: Images,
   organization: string,
   node: string,
 ): Promise<Refusal[]> {
-  const [api, door] = await Promise.all([
+  const [api, gateway] = await Promise.all([
     apiRefusals(cluster, organization, node),
-    doorRefusals(cluster, images, organization, node),
+    gatewayRefusals(cluster, images, organization, node),
   ]);
-  return [...door, ...api];
+  return [...gateway, ...api];
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
-import { clusterFlags, filesOf, userFlags, type Workstation } from './commands.ts';
+import { clusterFlags, userFlags, type Workstation, workstationFiles } from './commands.ts';
 import { showPrivate, showTransfers } from './contracts.ts';
 import { CONSORTIUM, organizationNamespace } from './network.ts';
 import type { Output } from './output.ts';
@@ -12,7 +12,7 @@ import { startProxy } from './proxy.ts';
 import { type Issuer, USER_SCOPE } from './users.ts';
 import { environmentOf } from './workstation.ts';
 
-const kubectlOf = ({ directory }: Workstation): string => join(filesOf(directory).bin, 'kubectl');
+const kubectlOf = ({ directory }: Workstation): string => join(workstationFiles(directory).bin, 'kubectl');
 
 export interface ProxyUrls {
   readonly alpha: string;
@@ -57,7 +57,7 @@ export async function showContracts(
   output: Output,
 ): Promise<void> {
   const token = await showTransfers(urls.alpha, from, output.line);
-  await writeFile(filesOf(workstation.directory).erc20, `${token}\n`, { mode: 0o600 });
+  await writeFile(workstationFiles(workstation.directory).erc20, `${token}\n`, { mode: 0o600 });
 
   output.step('7. A private transaction');
   await showPrivate(urls, from, await tesseraKey(cluster, 'bravo'), output.line);

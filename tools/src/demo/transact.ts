@@ -2,7 +2,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { enrolUsers } from './enrolment.ts';
 import { type Images, imageOf } from './install.ts';
 import { type ClientJob, type JobResult, jsonLines, runJobs } from './jobs.ts';
-import { CLIENT_NAMESPACE, doorUrl, organizationCa } from './network.ts';
+import { CLIENT_NAMESPACE, gatewayUrl, organizationCa } from './network.ts';
 import { type Issuer, USER_SCOPE } from './users.ts';
 
 export interface Receipt {
@@ -64,7 +64,7 @@ async function clientJob(
     image,
     args: ['send'],
     env: {
-      URL: doorUrl(issuer.organization, node),
+      URL: gatewayUrl(issuer.organization, node),
       TOKEN_FILE: '/run/client/token',
       PASSWORD_FILE: '/run/client/password',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',

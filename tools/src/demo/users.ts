@@ -17,7 +17,7 @@ export async function createLoginKey(): Promise<JWK> {
 }
 
 /** Creates an organization's token issuer from its key. */
-export async function issuerOf(consortium: string, organization: string, loginKey: JWK): Promise<Issuer> {
+export async function createIssuer(consortium: string, organization: string, loginKey: JWK): Promise<Issuer> {
   const kid = `${organization}-1`;
   const issuer = `https://login.${organization}.example`;
   const audience = `quorum-operator:${consortium}:${organization}`;

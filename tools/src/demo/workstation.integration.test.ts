@@ -7,13 +7,13 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { scopesOf } from '@quorum-operator/signer-sidecar/base/scopes.ts';
 import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { filesOf, proxyCommand } from './commands.ts';
-import { createLoginKey, issuerOf } from './users.ts';
+import { proxyCommand, workstationFiles } from './commands.ts';
+import { createIssuer, createLoginKey } from './users.ts';
 import { writeWorkstation } from './workstation.ts';
 
 const cache = await mkdtemp(join(tmpdir(), "alice's $cache "));
 const directory = join(cache, 'demos', 'workstation-test');
-const files = filesOf(directory);
+const files = workstationFiles(directory);
 const login = { consortium: 'demo', organization: 'alpha', user: 'alice', key: await createLoginKey() };
 
 /** Runs a script with only the workstation's bin folder in PATH. */
@@ -42,7 +42,7 @@ test('the printed command keeps paths with spaces and quotes intact', async () =
 test('the plugin and the token command need no Node.js in PATH', async () => {
   const [version, token] = (await shell('kubectl-quorum --version && demo-token')).split('\n');
   expect(version).toMatch(/^kubectl-quorum \d/);
-  const { jwks, issuer, audience } = await issuerOf('demo', 'alpha', login.key);
+  const { jwks, issuer, audience } = await createIssuer('demo', 'alpha', login.key);
   const { payload } = await jwtVerify(token as string, createLocalJWKSet(jwks), { issuer, audience });
   expect(payload.sub).toBe('alice');
 });

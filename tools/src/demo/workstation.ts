@@ -4,7 +4,7 @@ import { basename, delimiter, join, resolve } from 'node:path';
 import { cacheDirectory, clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
-import { filesOf, quote, TOKEN_PROGRAM, type Workstation } from './commands.ts';
+import { quote, TOKEN_PROGRAM, type Workstation, workstationFiles } from './commands.ts';
 import { enrolUsers } from './enrolment.ts';
 import { type Images, REPOSITORY } from './install.ts';
 import { CONSORTIUM, loginKey } from './network.ts';
@@ -47,7 +47,7 @@ export async function writeWorkstation(
   directory: string,
   { login, password, kubectl }: { login: Login; password: string; kubectl: string },
 ): Promise<void> {
-  const files = filesOf(directory);
+  const files = workstationFiles(directory);
   await mkdir(files.bin, { recursive: true, mode: 0o700 });
   await chmod(directory, 0o700);
   await replaceFile(files.login, JSON.stringify(login), 0o600);
@@ -73,5 +73,5 @@ function launcher(source: string, ...args: string[]): string {
 
 /** Returns an environment in which `kubectl quorum` resolves to the workstation's plugin. */
 export function environmentOf({ directory }: Workstation): NodeJS.ProcessEnv {
-  return { ...process.env, PATH: [filesOf(directory).bin, process.env.PATH].join(delimiter) };
+  return { ...process.env, PATH: [workstationFiles(directory).bin, process.env.PATH].join(delimiter) };
 }

@@ -2,7 +2,7 @@
 import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
 import {
   isFilterMethod,
-  isReading,
+  isReadOnly,
   LOCAL_METHODS,
   methodKind,
   needsWebSocket,
@@ -39,7 +39,7 @@ function methodRow(method: string): string[] {
     answeredBy(method),
     code(scopeFor(method)),
     granted ? code(wildcard) : 'none',
-    isReading(method) ? 'yes' : 'no',
+    isReadOnly(method) ? 'yes' : 'no',
   ];
 }
 

@@ -1,5 +1,5 @@
 /** One RBAC rule in the chart's templates. `why` is the comment above it. */
-export interface Right {
+export interface RbacRule {
   readonly role: string;
   readonly groups: string;
   readonly resources: string;
@@ -12,7 +12,7 @@ export interface Right {
  * Extracts the RBAC rules from a template's text, because parsing the YAML would drop the comments.
  * @throws Error for a rule without a comment, or in an unexpected format
  */
-export function rightsOf(template: string): Right[] {
+export function parseRbacRules(template: string): RbacRule[] {
   return template.split(/^---\n/m).flatMap((document) => {
     if (!/^kind: (Cluster)?Role$/m.test(document)) return [];
     const role = `${/^kind: (\w+)$/m.exec(document)![1]} ${/^ {2}name: (\S+)$/m.exec(document)![1]}`;
@@ -39,11 +39,11 @@ export function rightsOf(template: string): Right[] {
 }
 
 /** Renders the RBAC reference page, with one table per role. */
-export function rightsPage(rights: readonly Right[]): string {
-  const roles = [...new Set(rights.map(({ role }) => role))];
+export function rbacPage(rbacRules: readonly RbacRule[]): string {
+  const roles = [...new Set(rbacRules.map(({ role }) => role))];
   const tables = roles.map((role) => {
-    const rows = rights
-      .filter((right) => right.role === role)
+    const rows = rbacRules
+      .filter((rule) => rule.role === role)
       .map(({ groups, resources, names, verbs, why }) => {
         const what = names === '' ? resources : `${resources}, named ${names}`;
         return `| ${groups} | ${what} | ${verbs} | ${why.replaceAll('|', '\\|')} |`;

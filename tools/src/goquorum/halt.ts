@@ -22,11 +22,11 @@ export interface HaltOptions {
   readonly haltSeconds: number;
   readonly remedy: Remedy;
   /** Timeout for the next block. */
-  readonly patienceSeconds: number;
+  readonly timeoutSeconds: number;
 }
 
 /** Downtime of a restarted process, which simulates pod creation. */
-const AWAY_SECONDS = 5;
+const DOWNTIME_SECONDS = 5;
 /** Maximum block age that the operator treats as fresh with these settings. */
 const FRESH_SECONDS = 3 * consensusDefaults.blockPeriodSeconds + 2 * consensusDefaults.requestTimeoutSeconds;
 
@@ -43,21 +43,21 @@ export async function haltAndRecover(binary: string, options: HaltOptions): Prom
     const survivors = validators.filter((node) => !missing.includes(node));
     await Promise.all(missing.map((node) => network.stop(node, 'SIGKILL')));
     await sleep(options.haltSeconds * 1000);
-    const stood = Math.max(...(await heads()));
+    const haltedAtBlock = Math.max(...(await heads()));
     await Promise.all(missing.map((node) => network.run(node)));
     const returned = Date.now();
-    const moved = async () => Math.max(...(await heads())) > stood;
-    const acting = new Acting(network, returned - options.haltSeconds * 1000, options.network);
-    const remedy = acting.run(options.remedy, survivors);
-    const deadline = returned + options.patienceSeconds * 1000;
+    const moved = async () => Math.max(...(await heads())) > haltedAtBlock;
+    const runner = new RemedyRunner(network, returned - options.haltSeconds * 1000, options.network);
+    const remedy = runner.run(options.remedy, survivors);
+    const deadline = returned + options.timeoutSeconds * 1000;
     let seconds: number | undefined;
     while (seconds === undefined && Date.now() < deadline) {
       if (await moved()) seconds = (Date.now() - returned) / 1000;
       else await sleep(250);
     }
-    acting.ended = true;
+    runner.ended = true;
     await remedy;
-    return { seconds, restarts: acting.restarts };
+    return { seconds, restarts: runner.restarts };
   } finally {
     await load.stop();
     await network.remove();
@@ -65,7 +65,7 @@ export async function haltAndRecover(binary: string, options: HaltOptions): Prom
 }
 
 /** Applies a remedy until `ended` is set. */
-class Acting {
+class RemedyRunner {
   restarts = 0;
   ended = false;
   readonly #network: LocalNetwork;
@@ -144,7 +144,7 @@ class Acting {
 
   async #restart(node: LocalNode): Promise<void> {
     await this.#network.stop(node, 'SIGTERM');
-    await sleep(AWAY_SECONDS * 1000);
+    await sleep(DOWNTIME_SECONDS * 1000);
     await this.#network.run(node);
     this.#started.set(node, new Date());
     this.restarts += 1;

@@ -231,11 +231,13 @@ export class LocalNetwork {
       await sleep(250);
     }
     const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
-    throw new Error(`timed out after ${seconds} s waiting for: ${what}\n${await this.standing()}\n${log.join('\n')}`);
+    throw new Error(
+      `timed out after ${seconds} s waiting for: ${what}\n${await this.describeNodes()}\n${log.join('\n')}`,
+    );
   }
 
   /** Describes each node's head, peers, votes and validator set, for failure messages. */
-  async standing(): Promise<string> {
+  async describeNodes(): Promise<string> {
     const lines = this.nodes.map(async (node, index) => {
       try {
         const calls = ['eth_blockNumber', 'net_peerCount', 'istanbul_candidates', 'istanbul_getValidators'];
@@ -284,7 +286,7 @@ async function localFlags(
     gcMode,
     tracing,
     graphql,
-    transactionManagerUrl: transactionManager?.url,
+    tesseraUrl: transactionManager?.url,
     extraArgs: [
       ...(unlocked
         ? ['--allow-insecure-unlock', '--unlock', unlocked.address, '--password', unlocked.passwordFile]

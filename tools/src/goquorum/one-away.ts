@@ -3,17 +3,17 @@ import { Load } from './load.ts';
 import { LocalNetwork, type LocalNetworkOptions } from './local-network.ts';
 import { longestGap } from './roll-out.ts';
 
-interface AwayOptions {
+interface OutageOptions {
   readonly network: LocalNetworkOptions;
   /** Transactions per second. */
   readonly perSecond: number;
   /** Seconds from the kill to the restart. */
   readonly awaySeconds: number;
   /** Timeout for the validator's next proposal. */
-  readonly patienceSeconds: number;
+  readonly timeoutSeconds: number;
 }
 
-export interface AwayResult {
+export interface OutageResult {
   /** Blocks that the other validators sealed during the outage. */
   readonly blocks: number;
   /** Longest gap between blocks in seconds, from the kill until the validator proposed again. An ongoing gap counts. */
@@ -28,7 +28,7 @@ export interface AwayResult {
  * Kills and restarts one validator under constant load. A network should tolerate this, but it halts permanently if
  * each new transaction resets the round timeout.
  */
-export async function oneAway(binary: string, options: AwayOptions): Promise<AwayResult> {
+export async function measureOutage(binary: string, options: OutageOptions): Promise<OutageResult> {
   const network = await LocalNetwork.start(binary, options.network);
   const load = new Load(network, options.perSecond);
   try {
@@ -45,9 +45,9 @@ export async function oneAway(binary: string, options: AwayOptions): Promise<Awa
     const returned = Date.now();
     const seconds = () => (Date.now() - returned) / 1000;
     let back = false;
-    for (let looked = until; !back && seconds() < options.patienceSeconds; await sleep(250)) {
-      for (const now = await head(); !back && looked < now; looked++) {
-        const params = [`0x${(looked + 1).toString(16)}`, false];
+    for (let scanned = until; !back && seconds() < options.timeoutSeconds; await sleep(250)) {
+      for (const now = await head(); !back && scanned < now; scanned++) {
+        const params = [`0x${(scanned + 1).toString(16)}`, false];
         const { miner } = await network.call<{ miner: string }>(witness!, 'eth_getBlockByNumber', params);
         back = miner.toLowerCase() === killed.key.address.toLowerCase();
       }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
-import type { DoorClient, DoorTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
-import { blocksTell } from '@quorum-operator/operator/domain/rollout/pace.ts';
+import type { GatewayClient, GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
+import { ranForWholeWindow } from '@quorum-operator/operator/domain/rollout/pace.ts';
 import type { OtherNode } from '@quorum-operator/operator/domain/rollout/rules.ts';
 import { rollout, successor } from '@quorum-operator/operator/domain/rollout/rules.ts';
 import {
@@ -29,14 +29,14 @@ export interface Step {
 }
 
 /** A fake gateway client that sends the same requests directly to the nodes' loopback ports. */
-function doorsOf(network: LocalNetwork): Pick<DoorClient, 'consensus'> {
+function directGatewayClient(network: LocalNetwork): Pick<GatewayClient, 'consensus'> {
   return {
-    consensus: (target: DoorTarget, method: string, params: readonly unknown[] = []) =>
+    consensus: (target: GatewayTarget, method: string, params: readonly unknown[] = []) =>
       network.call<unknown>(network.nodes.find(({ httpPort }) => httpPort === target.port)!, method, params),
   };
 }
 
-const targetOf = (node: LocalNode): DoorTarget => ({
+const targetOf = (node: LocalNode): GatewayTarget => ({
   address: '127.0.0.1',
   port: node.httpPort,
   servername: '',
@@ -67,7 +67,7 @@ export async function rollOut(
   while (outdated.length > 0) {
     const node = outdated[0]!;
     const began = Date.now();
-    await turn(network, node, outdated, started);
+    await waitForTurn(network, node, outdated, started);
     const stopped = Date.now();
     const exitCode = await network.stop(node, 'SIGTERM');
     await sleep(awaySeconds * 1000);
@@ -91,22 +91,22 @@ export async function rollOut(
  * Waits until the rollout rules allow stopping the node.
  * @param started start times of the nodes that were already restarted
  */
-async function turn(
+async function waitForTurn(
   network: LocalNetwork,
   node: LocalNode,
   outdated: readonly LocalNode[],
   started: ReadonlyMap<LocalNode, Date>,
 ): Promise<void> {
-  const doors = doorsOf(network);
+  const gateways = directGatewayClient(network);
   const peers = network.validators.filter((other) => other !== node);
   for (;;) {
-    const seals = await readSeals(doors, targetOf(node));
+    const seals = await readSeals(gateways, targetOf(node));
     const silent = silentValidators(seals);
     const others = await Promise.all(
       network.nodes.filter((other) => other !== node).map((other) => asOther(network, other, outdated)),
     );
     const age = Date.now() / 1000 - seals.headTime;
-    const lately = peers.find((other) => started.has(other) && !blocksTell(seals, started.get(other)!));
+    const lately = peers.find((other) => started.has(other) && !ranForWholeWindow(seals, started.get(other)!));
     const lastStart = Math.max(0, ...[...started.values()].map((time) => time.getTime()));
     const own = node.key.address.toLowerCase();
     const decision = rollout({
@@ -122,10 +122,10 @@ async function turn(
       seals: {
         validators: seals.validators,
         silent,
-        silenceCounts: silent.length === 0 || (await silenceCounts(doors, targetOf(node), seals)),
+        silenceCounts: silent.length === 0 || (await silenceCounts(gateways, targetOf(node), seals)),
         window: seals.head - seals.from + 1,
         ownSilent: seals.head - seals.from + 1 >= sealWindow(seals.validators.length) && silent.includes(own),
-        startedLately: lately?.folder,
+        startedRecently: lately?.folder,
       },
       others,
       allowHalt: false,
@@ -152,8 +152,8 @@ async function asOther(network: LocalNetwork, node: LocalNode, outdated: readonl
 
 /** Waits until the rollout rules consider the restarted node recovered. */
 async function counts(network: LocalNetwork, node: LocalNode, stopped: number): Promise<void> {
-  const doors = doorsOf(network);
-  const seated = network.validators.includes(node);
+  const gateways = directGatewayClient(network);
+  const isValidator = network.validators.includes(node);
   let fromBlock: number | undefined;
   let readyAt: number | undefined;
   for (;;) {
@@ -171,16 +171,16 @@ async function counts(network: LocalNetwork, node: LocalNode, stopped: number): 
       const head = await network.blockNumber(node);
       fromBlock ??= head;
       followed = head - fromBlock;
-      const proposals = await proposalsIn(doors, targetOf(node), fromBlock + 1, head).catch(() => ({}));
+      const proposals = await proposalsIn(gateways, targetOf(node), fromBlock + 1, head).catch(() => ({}));
       proposed = (proposals as Record<string, number>)[node.key.address.toLowerCase()] ?? 0;
-      counts = proposed > 0 || (await silenceCounts(doors, targetOf(node)));
+      counts = proposed > 0 || (await silenceCounts(gateways, targetOf(node)));
     }
     const seconds = (Date.now() - stopped) / 1000;
     if (ready) readyAt ??= Date.now();
     const result = successor({
       ready,
       fresh,
-      seated,
+      inValidatorSet: isValidator,
       followed,
       proposed,
       silenceCounts: counts,
@@ -191,23 +191,23 @@ async function counts(network: LocalNetwork, node: LocalNode, stopped: number): 
       deadlineSeconds: DEADLINE_SECONDS,
     });
     if (result.kind === 'done') return;
-    if (result.kind === 'failed') throw new Error(`${result.message}\n${await network.standing()}`);
+    if (result.kind === 'failed') throw new Error(`${result.message}\n${await network.describeNodes()}`);
     await sleep(500); // a quarter of a block period
   }
 }
 
 async function isFresh(network: LocalNetwork, node: LocalNode): Promise<boolean> {
-  const { time } = await block(doorsOf(network), targetOf(node), 'latest').catch(() => ({ time: 0 }));
+  const { time } = await block(directGatewayClient(network), targetOf(node), 'latest').catch(() => ({ time: 0 }));
   return Date.now() / 1000 - time <= FRESH_SECONDS;
 }
 
 /** Returns the longest gap between block timestamps in a range, in seconds. */
 export async function longestGap(network: LocalNetwork, node: LocalNode, from: number, to: number): Promise<number> {
-  const doors = doorsOf(network);
+  const gateways = directGatewayClient(network);
   let longest = 0;
-  let before = (await block(doors, targetOf(node), `0x${from.toString(16)}`)).time;
+  let before = (await block(gateways, targetOf(node), `0x${from.toString(16)}`)).time;
   for (let number = from + 1; number <= to; number++) {
-    const { time } = await block(doors, targetOf(node), `0x${number.toString(16)}`);
+    const { time } = await block(gateways, targetOf(node), `0x${number.toString(16)}`);
     longest = Math.max(longest, time - before);
     before = time;
   }

@@ -41,7 +41,7 @@ export async function localBases(engine: Engine, cache: string, compiler: boolea
   const debianHash = hash(['apt', SUITE, process.arch, ...PACKAGES, ...PURGED, ...EXCLUDED]);
   const debian = `${REPOSITORY}/base-debian:${debianHash}`;
   if (!(await engine.exists(debian)))
-    await makeDebian(engine, debian, path.join(cache, `rootfs-${debianHash}.tar`), log);
+    await buildDebianBase(engine, debian, path.join(cache, `rootfs-${debianHash}.tar`), log);
 
   const layer = async (image: string, lines: string[], files: () => Promise<Record<string, string>>) => {
     if (await engine.exists(image)) return;
@@ -79,7 +79,7 @@ export async function localBases(engine: Engine, cache: string, compiler: boolea
   };
 }
 
-async function makeDebian(engine: Engine, image: string, rootfs: string, log: Log): Promise<void> {
+async function buildDebianBase(engine: Engine, image: string, rootfs: string, log: Log): Promise<void> {
   if (!(await exists(rootfs))) {
     if (!(await succeeds('mmdebstrap', ['--version']))) {
       throw new Error(

@@ -6,7 +6,7 @@ import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { localBases, OFFICIAL_BASES } from './bases.ts';
 import { type BuildOptions, type Engine, findEngine } from './engine.ts';
-import { unfitNative } from './native.ts';
+import { nativeIncompatibility } from './native.ts';
 import { addPrograms, type Programs, whyFromSource } from './programs.ts';
 
 export const REPOSITORY = 'quorum-operator.local';
@@ -59,7 +59,7 @@ export interface BuildImagesOptions {
 }
 
 /** Images that wrap an external binary: its path in the build context, and the option that supplies it. */
-const AROUND = {
+const BINARY_IMAGES = {
   'fixture-goquorum': { file: 'goquorum/geth', option: 'goquorumBinary', what: 'a GoQuorum geth binary for Linux' },
   'fixture-vault': { file: 'vault/vault', option: 'vaultBinary', what: 'a Vault server binary for Linux' },
   'fixture-cloudnative-pg': {
@@ -69,7 +69,7 @@ const AROUND = {
   },
 } as const;
 
-const isAround = (target: ImageTarget): target is keyof typeof AROUND => target in AROUND;
+const wrapsBinary = (target: ImageTarget): target is keyof typeof BINARY_IMAGES => target in BINARY_IMAGES;
 
 /** Returns the root folder of the build cache. */
 export function cacheFolder(): string {
@@ -87,8 +87,8 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
   const targets = options.targets ?? defaultTargets(options);
   const unknown = targets.find((target) => !(target in TARGETS));
   if (unknown) throw new Error(`images: unknown target ${unknown}. Valid targets: ${Object.keys(TARGETS).join(', ')}`);
-  for (const target of targets.filter(isAround)) {
-    const { option, what } = AROUND[target];
+  for (const target of targets.filter(wrapsBinary)) {
+    const { option, what } = BINARY_IMAGES[target];
     if (!options[option]) throw new Error(`images: ${target} needs ${option}, the path of ${what}`);
   }
   const engine = await findEngine();
@@ -114,7 +114,7 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
 
 const imageCache = (): string => path.join(cacheFolder(), 'images');
 
-type Binaries = Pick<BuildImagesOptions, (typeof AROUND)[keyof typeof AROUND]['option']>;
+type Binaries = Pick<BuildImagesOptions, (typeof BINARY_IMAGES)[keyof typeof BINARY_IMAGES]['option']>;
 
 export interface BuilderOptions {
   engine: Engine;
@@ -219,14 +219,14 @@ async function addFiles(
   for (const file of new Set(targets.flatMap((target) => [...TARGETS[target].files]))) {
     const copy = path.join(context, file);
     await mkdir(path.dirname(copy), { recursive: true });
-    const around = Object.values(AROUND).find((one) => one.file === file);
-    if (!around) await cp(path.join(repository, file), copy);
-    else await linkOrCopy(binaries[around.option] as string, copy, around.what, architecture);
+    const wrapped = Object.values(BINARY_IMAGES).find((one) => one.file === file);
+    if (!wrapped) await cp(path.join(repository, file), copy);
+    else await linkOrCopy(binaries[wrapped.option] as string, copy, wrapped.what, architecture);
   }
 }
 
 async function linkOrCopy(from: string, to: string, what: string, architecture: string): Promise<void> {
-  const reason = await unfitNative(from, architecture);
+  const reason = await nativeIncompatibility(from, architecture);
   if (reason) throw new Error(`images: ${from} cannot be used as ${what}: ${reason}`);
   await link(from, to).catch(() => cp(from, to, { dereference: true }));
 }
@@ -273,7 +273,7 @@ async function prune(engine: Engine, cache: string, target: ImageTarget): Promis
 
 function defaultTargets(binaries: Binaries): ImageTarget[] {
   return (Object.keys(TARGETS) as ImageTarget[]).filter(
-    (target) => !isAround(target) || binaries[AROUND[target].option] !== undefined,
+    (target) => !wrapsBinary(target) || binaries[BINARY_IMAGES[target].option] !== undefined,
   );
 }
 

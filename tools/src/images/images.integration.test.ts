@@ -5,7 +5,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { buildImages, type ImageTarget } from './build.ts';
-import { unfitNative } from './native.ts';
+import { nativeIncompatibility } from './native.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const folder = mkdtempSync(path.join(os.tmpdir(), 'images-'));
@@ -14,19 +14,19 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('native binaries', () => {
   it("are accepted if they match the architecture and the images' glibc", async () => {
-    expect(await unfitNative(process.execPath)).toBeUndefined();
+    expect(await nativeIncompatibility(process.execPath)).toBeUndefined();
   });
 
   it('are refused if they need a newer glibc than the images have', async () => {
     const elf = readFileSync(process.execPath).subarray(0, 64);
     writeFileSync(file('newer.node'), Buffer.concat([elf, Buffer.from('\0GLIBC_2.39\0GLIBC_2.2.5\0')]));
-    expect(await unfitNative(file('newer.node'))).toContain('it needs GLIBC_2.39, but the images have 2.36');
+    expect(await nativeIncompatibility(file('newer.node'))).toContain('it needs GLIBC_2.39, but the images have 2.36');
   });
 
   it('are refused if they are unreadable or not Linux executables', async () => {
     writeFileSync(file('text.node'), 'x'.repeat(100));
-    expect(await unfitNative(file('text.node'))).toContain('not a Linux executable');
-    expect(await unfitNative(file('none'))).toBe('it cannot be read');
+    expect(await nativeIncompatibility(file('text.node'))).toContain('not a Linux executable');
+    expect(await nativeIncompatibility(file('none'))).toBe('it cannot be read');
   });
 });
 

@@ -9,7 +9,10 @@ const MACHINES: Record<string, number> = { amd64: 62, arm64: 183 };
 export const HOST_ARCHITECTURE: string = process.arch === 'x64' ? 'amd64' : process.arch;
 
 /** Returns the reason why a native binary would not run in images of this architecture, or undefined. */
-export async function unfitNative(file: string, architecture = HOST_ARCHITECTURE): Promise<string | undefined> {
+export async function nativeIncompatibility(
+  file: string,
+  architecture = HOST_ARCHITECTURE,
+): Promise<string | undefined> {
   const code = await readFile(file).catch(() => undefined);
   if (!code) return 'it cannot be read';
   if (code.length < 64 || code.readUInt32BE(0) !== 0x7f454c46) return 'it is not a Linux executable';

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { run } from './engine.ts';
-import { HOST_ARCHITECTURE, unfitNative } from './native.ts';
+import { HOST_ARCHITECTURE, nativeIncompatibility } from './native.ts';
 
 /** Paths that the Dockerfile's `from-source` stage copies. */
 export const SOURCES: readonly string[] = [
@@ -77,7 +77,7 @@ async function bundle(dist: string, names: readonly string[]): Promise<string | 
   });
   const { native } = JSON.parse(output.split('\n').at(-1) ?? '{}') as { native: string[] };
   for (const file of native) {
-    const reason = await unfitNative(path.join(dist, file));
+    const reason = await nativeIncompatibility(path.join(dist, file));
     if (reason) return `${file} cannot run in the images: ${reason}`;
   }
   return undefined;

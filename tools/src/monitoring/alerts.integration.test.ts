@@ -42,7 +42,7 @@ test('every alert has a test case, a summary that names its subject, and a runbo
 function unitTests(name: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
   const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));
-  const annotations = { summary, description: alert.means, runbook_url: runbookOf(name) };
+  const annotations = { summary, description: alert.description, runbook_url: runbookOf(name) };
   const expected = [{ exp_labels: { severity: alert.severity, ...labels }, exp_annotations: annotations }];
   const rule = (exp_alerts: object[]) => [{ eval_time: at, alertname: name, exp_alerts }];
   return [

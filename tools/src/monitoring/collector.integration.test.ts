@@ -186,17 +186,17 @@ print(r.consortium or ""); print(r.organization or ""); print(r.member or ""); p
       };
       const ledger =
         '{"level":30,"time":"2026-01-01T00:00:00.000Z","program":"ledger","event":"block","chain":{"writer":"a/b","sequence":1,"previous":"00"}}';
-      const who = ['demo', 'alpha', 'alpha-member'];
-      expect(run(ledger, ours, 'door')).toEqual(['1', '1767225600.000', ...who, 'ledger', 'info', ledger]);
+      const owner = ['demo', 'alpha', 'alpha-member'];
+      expect(run(ledger, ours, 'door')).toEqual(['1', '1767225600.000', ...owner, 'ledger', 'info', ledger]);
       for (const time of ['2024-02-29T23:59:59.123Z', '2100-03-01T00:00:00.000Z', '1999-12-31T12:30:00.500Z']) {
         const [, at] = run(ledger.replace('2026-01-01T00:00:00.000Z', time), ours, 'door');
         expect(Number(at)).toBe(Date.parse(time) / 1000);
       }
       const geth = '{"lvl":"warn","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
-      expect(run(geth, ours, 'geth')).toEqual(['1', '1767225600.000', ...who, 'geth', 'warn', geth]);
+      expect(run(geth, ours, 'geth')).toEqual(['1', '1767225600.000', ...owner, 'geth', 'warn', geth]);
       expect(run('{"lvl":"eror"}', ours, 'geth').slice(-2)).toEqual(['error', '{"lvl":"eror"}']);
       const tessera = '2026-01-01 00:00:00.000 [main] INFO  c.q.t.Launcher - started';
-      expect(run(tessera, ours, 'tessera')).toEqual(['2', ...who, 'tessera', 'info', tessera]);
+      expect(run(tessera, ours, 'tessera')).toEqual(['2', ...owner, 'tessera', 'info', tessera]);
       const helm = { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'release' };
       const operator = { ...helm, 'app.kubernetes.io/name': 'quorum-operator' };
       const own = '{"level":40,"time":"2026-01-01T00:00:00.000Z","program":"quorum-operator"}';

@@ -5,7 +5,7 @@ const MILLISECONDS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h:
  * block age that counts as a halt. Rate thresholds are unchanged, since they are only reached sooner.
  * @param rules text of a rule file
  */
-export function hastened(rules: string, factor: number): string {
+export function accelerateRules(rules: string, factor: number): string {
   if (factor === 1) return rules;
   const shorter = (_: string, before: string, amount: string, unit: string, after: string) =>
     `${before}${Math.round((Number(amount) * MILLISECONDS[unit]!) / factor)}ms${after}`;

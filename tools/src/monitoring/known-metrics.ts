@@ -13,7 +13,7 @@ export const gethMetrics = [
 ] as const;
 
 /** Metrics that geth registers only on first use. */
-export const gethLater: readonly string[] = ['p2p_egress_istanbul_100_0x15_packets'];
+export const lazyGethMetrics: readonly string[] = ['p2p_egress_istanbul_100_0x15_packets'];
 
 /** Metrics of kube-state-metrics and of Prometheus itself. */
 export const otherMetrics: Readonly<Record<string, readonly string[]>> = {
@@ -40,7 +40,7 @@ export interface Use {
   readonly labels: readonly string[];
 }
 
-const WORDS = new Set([
+const KEYWORDS = new Set([
   'by',
   'on',
   'without',
@@ -81,7 +81,7 @@ export function usesOf(expression: string): Use[] {
   const named = text.replace(/(?<![\w:])\{__name__=~"[^"]*"[^}]*\}/g, ' ');
   for (const match of named.matchAll(/([a-zA-Z_:][a-zA-Z0-9_:]*)\s*(\{(?:"[^"]*"|[^}"])*\})?(\s*\()?/g)) {
     const [, metric, selector = '', call] = match as unknown as [string, string, string?, string?];
-    if (call !== undefined || WORDS.has(metric.toLowerCase())) continue;
+    if (call !== undefined || KEYWORDS.has(metric.toLowerCase())) continue;
     uses.push({ metric, labels: labelsIn(selector) });
   }
   // Quoted label values were consumed with their selector, so they are never mistaken for metrics.

@@ -10,7 +10,7 @@ import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/res
 import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { openCredentials } from '@quorum-operator/signer-sidecar/domain/credentials/open.ts';
-import { startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
@@ -20,7 +20,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { LocalNetwork } from '../goquorum/local-network.ts';
 import { alerts } from './alerts.ts';
 import { dashboards } from './dashboards.ts';
-import { gethLater, gethMetrics, otherMetrics, scrapeLabels, usesOf } from './known-metrics.ts';
+import { gethMetrics, lazyGethMetrics, otherMetrics, scrapeLabels, usesOf } from './known-metrics.ts';
 
 const log = pino({ level: 'silent' });
 /** Labels of Tessera's own metrics, which queries select by a name pattern. */
@@ -53,7 +53,7 @@ beforeAll(async () => {
   const pki = await TestPki.create();
   const hsm = new MemoryHsm(9);
   const signer = testSigner(hsm.account, { policiesFile: '/none' });
-  const door = await startDoor(
+  const gateway = await startGateway(
     testConfig(pki, { upstream: { http: 'http://127.0.0.1:1', ws: 'ws://127.0.0.1:1' }, signer }),
     log,
     {
@@ -63,10 +63,10 @@ beforeAll(async () => {
   );
   // Credential metrics are registered only when passwords unlock the token, which this test's HSM does not support.
   const store = { whenReady: () => Promise.reject(new Error('no database')) };
-  const parts = { node: {}, signer, store, hsm: {}, audit: {}, metrics: door.metrics, log };
+  const parts = { node: {}, signer, store, hsm: {}, audit: {}, metrics: gateway.metrics, log };
   openCredentials(parts as unknown as Parameters<typeof openCredentials>[0]).stop();
-  learn(door.metrics.registry);
-  await door.stop();
+  learn(gateway.metrics.registry);
+  await gateway.stop();
   pki.remove();
   const labels = { consortium: 'demo', organization: 'alpha', tessera: 't' };
   const state = stateMetrics({ ready: true, database: 'reachable' }, labels);
@@ -172,7 +172,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
       await network.until('block 2', 60, async () => (await network.blockNumber(node)) >= 2);
       const text = await (await fetch(`http://127.0.0.1:${node.metricsPort}/debug/metrics/prometheus`)).text();
       const names = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name!));
-      for (const name of gethMetrics) if (!gethLater.includes(name)) expect(names, name).toContain(name);
+      for (const name of gethMetrics) if (!lazyGethMetrics.includes(name)) expect(names, name).toContain(name);
     } finally {
       await network.remove();
     }

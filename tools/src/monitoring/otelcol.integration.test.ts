@@ -55,7 +55,7 @@ async function runnable(place: string, sink: string, ...more: string[]): Promise
 }
 
 /** Writes a container's log file in the container runtime's format. */
-function put(place: string, container: string, name: string, lines: readonly string[]): void {
+function writeContainerLog(place: string, container: string, name: string, lines: readonly string[]): void {
   const pod = 'demo-alpha_alpha-member-0_0b46ad8f-7a3c-4c0e-9a54-0a7a7e0c2d11';
   mkdirSync(join(place, 'pods', pod, container), { recursive: true });
   const text = lines.map((line) => `2026-02-01T00:00:00.5Z stdout ${line}\n`).join('');
@@ -63,12 +63,12 @@ function put(place: string, container: string, name: string, lines: readonly str
 }
 
 /** Runs a collector until the callback resolves, then kills it. */
-async function running(config: string, look: () => Promise<unknown>): Promise<void> {
+async function withCollector(config: string, check: () => Promise<unknown>): Promise<void> {
   const args = ['--config', config, '--feature-gates=stanza.synchronousLogEmitter'];
   const collector = spawn(await ensureCollector(() => {}), args, { env, stdio: 'ignore' });
   const ended = once(collector, 'exit');
   try {
-    await look();
+    await check();
   } finally {
     collector.kill('SIGKILL');
     await ended;
@@ -135,14 +135,14 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       const { port } = server.address() as AddressInfo;
       const place = join(folder, 'unsent');
       const file = await runnable(place, 'loki', `endpoint=http://127.0.0.1:${port}`);
-      put(place, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
+      writeContainerLog(place, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
       const one = '\\"msg\\":\\"one\\"';
       try {
         // A line is buffered on disk before its first send attempt.
-        await running(file, () => expect.poll(() => refused.join(), { timeout: 30_000 }).toContain(one));
+        await withCollector(file, () => expect.poll(() => refused.join(), { timeout: 30_000 }).toContain(one));
         rmSync(join(place, 'pods'), { recursive: true });
         ready = true;
-        await running(file, () => expect.poll(() => received.join(), { timeout: 30_000 }).toContain(one));
+        await withCollector(file, () => expect.poll(() => received.join(), { timeout: 30_000 }).toContain(one));
       } finally {
         server.close();
       }
@@ -170,8 +170,8 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       try {
         const values = [`endpoint=http://127.0.0.1:${port}`, 'bucket=logs', 'region=us-east-1'];
         const file = await runnable(place, 's3', ...values);
-        put(place, 'door', '0.log', ['F {"level":40,"msg":"one"}', 'F {"level":30,"msg":"two"}']);
-        await running(file, () => expect.poll(() => written().length, { timeout: 60_000 }).toBe(2));
+        writeContainerLog(place, 'door', '0.log', ['F {"level":40,"msg":"one"}', 'F {"level":30,"msg":"two"}']);
+        await withCollector(file, () => expect.poll(() => written().length, { timeout: 60_000 }).toBe(2));
         expect(
           written()
             .map(({ container, level, line }) => `${container} ${level} ${line}`)
@@ -186,20 +186,20 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
     test("preserves the order of interleaved programs' lines, which the hash chain needs", async () => {
       const place = join(folder, 'turns');
       const file = await runnable(place, 'file', `directory=${place}/out`);
-      const said = Array.from({ length: 12 }, (_, index) => {
+      const logged = Array.from({ length: 12 }, (_, index) => {
         const program = index % 2 === 0 ? 'door' : 'ledger';
         return JSON.stringify({ level: index % 3 === 0 ? 40 : 30, program, msg: `${index}` });
       });
-      put(
+      writeContainerLog(
         place,
         'door',
         '0.log',
-        said.map((line) => `F ${line}`),
+        logged.map((line) => `F ${line}`),
       );
-      await running(file, async () => {
+      await withCollector(file, async () => {
         const out = () => linesOf(join(place, 'out', 'machine.json')).map(({ line }) => line);
-        await expect.poll(() => out().length, { timeout: 30_000 }).toBe(said.length);
-        expect(out()).toEqual(said);
+        await expect.poll(() => out().length, { timeout: 30_000 }).toBe(logged.length);
+        expect(out()).toEqual(logged);
       });
     }, 60_000);
 
@@ -211,23 +211,23 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       const geth = '{"lvl":"eror","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
       const tessera = '2026-01-01 00:00:00.000 [main] ERROR c.q.t.Launcher - failed';
       const postgres = '2026-01-01 00:00:00.000 UTC [1] LOG:  ready';
-      put(place, 'door', '0.log.20260101-000000', ['F {"level":60}']);
-      put(place, 'door', '0.log', [`P ${ledger.slice(0, 40)}`, `F ${ledger.slice(40)}`]);
-      put(place, 'geth', '0.log', [`F ${geth}`]);
-      put(place, 'tessera', '0.log', [`F ${tessera}`, 'F [1,2]']);
-      put(place, 'postgres', '0.log', [`F ${postgres}`]);
+      writeContainerLog(place, 'door', '0.log.20260101-000000', ['F {"level":60}']);
+      writeContainerLog(place, 'door', '0.log', [`P ${ledger.slice(0, 40)}`, `F ${ledger.slice(40)}`]);
+      writeContainerLog(place, 'geth', '0.log', [`F ${geth}`]);
+      writeContainerLog(place, 'tessera', '0.log', [`F ${tessera}`, 'F [1,2]']);
+      writeContainerLog(place, 'postgres', '0.log', [`F ${postgres}`]);
 
-      const seen = '2026-02-01T00:00:00.500Z';
-      await running(file, async () => {
+      const runtimeTime = '2026-02-01T00:00:00.500Z';
+      await withCollector(file, async () => {
         const out = () => linesOf(join(place, 'out', 'machine.json'));
         await expect.poll(() => out().length, { timeout: 30_000 }).toBe(6);
         expect(out()).toEqual(
           expect.arrayContaining([
             { container: 'door', program: 'ledger', level: 'info', time: '2026-01-01T00:00:00.123Z', line: ledger },
             { container: 'geth', program: 'geth', level: 'error', time: '2026-01-01T00:00:00.000Z', line: geth },
-            { container: 'tessera', program: 'tessera', level: 'error', time: seen, line: tessera },
-            { container: 'tessera', program: 'tessera', level: 'info', time: seen, line: '[1,2]' },
-            { container: 'postgres', program: 'postgres', level: 'info', time: seen, line: postgres },
+            { container: 'tessera', program: 'tessera', level: 'error', time: runtimeTime, line: tessera },
+            { container: 'tessera', program: 'tessera', level: 'info', time: runtimeTime, line: '[1,2]' },
+            { container: 'postgres', program: 'postgres', level: 'info', time: runtimeTime, line: postgres },
           ]),
         );
         expect(out()[0]).toMatchObject({ container: 'door', level: 'fatal', line: '{"level":60}' });

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
 import { SealedChain } from '@quorum-operator/signer-sidecar/test/ledger/sealed-chain-fixture.ts';
@@ -20,7 +20,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LocalNetwork } from '../goquorum/local-network.ts';
-import { hastened } from './hastened.ts';
+import { accelerateRules } from './hastened.ts';
 import { ruleFile } from './rules.ts';
 
 const binary = process.env.GOQUORUM_BIN;
@@ -43,7 +43,7 @@ interface Network {
   call<T>(node: Node, method: string, params?: readonly unknown[]): Promise<T>;
   blockNumber(node: Node): Promise<number>;
   until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void>;
-  standing(): Promise<string>;
+  describeNodes(): Promise<string>;
   stop(node: Node, signal: NodeJS.Signals): Promise<unknown>;
   run(node: Node): Promise<void>;
   remove(): Promise<void>;
@@ -67,7 +67,7 @@ const kinds = [
 describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, speed, start }) => {
   if (skipped) return void test.skip('alerts fire only while the network is unhealthy', () => {});
   const folder = mkdtempSync(join(tmpdir(), 'quorum-prometheus-'));
-  const doors: RunningDoor[] = [];
+  const gateways: RunningGateway[] = [];
   let network: Network;
   let pki: TestPki;
   let server: ChildProcess;
@@ -88,7 +88,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
       if (found.some((one) => Object.entries(labels).every(([label, value]) => one[label] === value))) return;
     }
     throw new Error(
-      `${name} ${JSON.stringify(labels)} did not fire within ${seconds} s; firing: ${JSON.stringify(await firing())}\n${await network.standing()}`,
+      `${name} ${JSON.stringify(labels)} did not fire within ${seconds} s; firing: ${JSON.stringify(await firing())}\n${await network.describeNodes()}`,
     );
   };
 
@@ -98,7 +98,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
     mkdirSync(folder, { recursive: true });
     declare(4);
     await network.until('block 2', 90, async () => (await network.blockNumber(network.nodes[0]!)) >= 2);
-    for (const [index, node] of network.nodes.entries()) doors.push(await openDoor(index, node));
+    for (const [index, node] of network.nodes.entries()) gateways.push(await openGateway(index, node));
     await startPrometheus();
   }, 300_000);
 
@@ -116,7 +116,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
   }
 
   /** Starts a gateway. All share the test's one CA. Only the first has a signer, and therefore observes the ledger. */
-  async function openDoor(index: number, node: Node): Promise<RunningDoor> {
+  async function openGateway(index: number, node: Node): Promise<RunningGateway> {
     const hsm = new MemoryHsm(index);
     const signer = testSigner(hsm.account);
     const config = testConfig(pki, {
@@ -135,7 +135,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
       ledger: { membersFile: join(folder, 'members.json') },
       ...(index === 0 ? { signer } : {}),
     });
-    return startDoor(config, log, index === 0 ? { hsm, store: new EmbeddedStore('memory://', log) } : {});
+    return startGateway(config, log, index === 0 ? { hsm, store: new EmbeddedStore('memory://', log) } : {});
   }
 
   async function startPrometheus(): Promise<void> {
@@ -144,7 +144,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
     writeFileSync(file('client.crt'), client.certificatePem);
     writeFileSync(file('client.key'), client.keyPem, { mode: 0o600 });
     writeFileSync(file('ca.crt'), pki.organization.certificatePem);
-    writeFileSync(file('alerts.yaml'), hastened(ruleFile(), speed));
+    writeFileSync(file('alerts.yaml'), accelerateRules(ruleFile(), speed));
     const [scrape, evaluation] = speed === 1 ? ['5s', '5s'] : ['2s', '1s'];
     const config = {
       global: { scrape_interval: scrape, scrape_timeout: scrape, evaluation_interval: evaluation },
@@ -160,7 +160,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
             key_file: 'client.key',
             server_name: 'localhost',
           },
-          static_configs: doors.map(({ ports }, index) => ({
+          static_configs: gateways.map(({ ports }, index) => ({
             targets: [`127.0.0.1:${ports.ops}`],
             labels: {
               consortium: 'demo',
@@ -193,7 +193,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
       server.kill('SIGTERM');
       await ended;
     }
-    await Promise.all(doors.map((door) => door.stop()));
+    await Promise.all(gateways.map((gateway) => gateway.stop()));
     await network?.remove();
     pki?.remove();
     rmSync(folder, { recursive: true, force: true });
@@ -247,7 +247,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
       for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(1_000)) {
         if (!(await names()).includes(name)) return;
       }
-      throw new Error(`${name} still fires; ${await network.standing()}`);
+      throw new Error(`${name} still fires; ${await network.describeNodes()}`);
     };
     for (const name of ['QuorumChainStalled', 'QuorumNodeDown', 'QuorumPeerLost', 'QuorumValidatorSetDiffers']) {
       await gone(name);

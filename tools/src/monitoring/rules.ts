@@ -18,17 +18,25 @@ export function ruleFile(): string {
   return `# ${GENERATED}\n${stringify({ groups }, { lineWidth: 0 })}`;
 }
 
-function rule({ name, expr, for: holds, severity, summary, means }: Alert): object {
+function rule({ name, expr, for: holds, severity, summary, description }: Alert): object {
   return {
     alert: name,
     expr,
     ...(holds === '0s' ? {} : { for: holds }),
     labels: { severity },
-    annotations: { summary: expanded(summary), description: means, runbook_url: runbookOf(name) },
+    annotations: { summary: expanded(summary), description, runbook_url: runbookOf(name) },
   };
 }
 
-export function runbookPage({ name, severity, means, see, todo, expr, for: holds }: Alert): string {
+export function runbookPage({
+  name,
+  severity,
+  description,
+  diagnostics,
+  remediation,
+  expr,
+  for: holds,
+}: Alert): string {
   return `# ${name}
 
 <!-- ${GENERATED} -->
@@ -36,17 +44,17 @@ Severity: ${severity}
 
 ## What it means
 
-${means}
+${description}
 
 ## How to see it
 
 \`\`\`
-${see.join('\n')}
+${diagnostics.join('\n')}
 \`\`\`
 
 ## What to do
 
-${todo}
+${remediation}
 
 ## Rule
 
@@ -60,8 +68,8 @@ ${expr}
 
 export function alertsPage(): string {
   const rows = alerts.map(
-    ({ name, severity, means }) =>
-      `| [${name}](runbooks/alerts/${name}.md) | ${severity} | ${means.split(/(?<=\.) /)[0]} |`,
+    ({ name, severity, description }) =>
+      `| [${name}](runbooks/alerts/${name}.md) | ${severity} | ${description.split(/(?<=\.) /)[0]} |`,
   );
   return `<!-- ${GENERATED} -->
 # Alerts

@@ -11,7 +11,7 @@ import { CHART } from '../chart/helm.ts';
 
 const SOURCE = join(import.meta.dirname, 'vrl');
 const FILES = ['src/main.rs', 'Cargo.toml', 'Cargo.lock'];
-const isThere = existsSync(await builtPath('vrl', SOURCE, FILES));
+const isCached = existsSync(await builtPath('vrl', SOURCE, FILES));
 const canBuild = process.env.QUORUM_NIGHTLY !== undefined && (await findProgram('cargo')) !== undefined;
 
 async function vrl(): Promise<string> {
@@ -41,7 +41,7 @@ const event = (message: string, container: string) => ({
   kubernetes: { pod_labels: labels, container_name: container },
 });
 
-test.skipIf(!isThere && !canBuild)(
+test.skipIf(!isCached && !canBuild)(
   "VRL (QUORUM_NIGHTLY=1, cargo): Vector's program extracts owner, program, level and time",
   async () => {
     const ledger = '{"level":30,"time":"2026-01-01T00:00:00.123Z","program":"ledger","event":"block"}';
@@ -61,14 +61,14 @@ test.skipIf(!isThere && !canBuild)(
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line));
-    const who = { consortium: 'demo', organization: 'alpha', member: 'alpha-member' };
+    const owner = { consortium: 'demo', organization: 'alpha', member: 'alpha-member' };
     const at = '2026-01-01T00:00:00Z';
-    expect(made[0]).toMatchObject({ ...who, program: 'ledger', level: 'info', message: ledger });
+    expect(made[0]).toMatchObject({ ...owner, program: 'ledger', level: 'info', message: ledger });
     expect(Date.parse(made[0].timestamp)).toBe(Date.parse('2026-01-01T00:00:00.123Z'));
-    expect(made[1]).toMatchObject({ ...who, program: 'geth', level: 'warn', message: geth, timestamp: at });
+    expect(made[1]).toMatchObject({ ...owner, program: 'geth', level: 'warn', message: geth, timestamp: at });
     expect(made[2]).toMatchObject({ program: 'geth', level: 'error' });
-    expect(made[3]).toMatchObject({ ...who, program: 'tessera', level: 'error', timestamp: '2026-02-01T00:00:00Z' });
-    expect(made[4]).toMatchObject({ ...who, program: 'other', level: 'info', message: '[1,2]' });
+    expect(made[3]).toMatchObject({ ...owner, program: 'tessera', level: 'error', timestamp: '2026-02-01T00:00:00Z' });
+    expect(made[4]).toMatchObject({ ...owner, program: 'other', level: 'info', message: '[1,2]' });
     expect(made[5]).toMatchObject({ consortium: '', organization: '', member: '', level: 'fatal' });
   },
   1_800_000,

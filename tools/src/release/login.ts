@@ -5,10 +5,10 @@ import type { RunResult, run } from '@quorum-operator/common/test/programs/proce
 import type { Engine } from '../images/engine.ts';
 import type { Registry } from './options.ts';
 
-type Answer = 'accepted' | 'unauthorized' | 'untrusted' | 'plain-http' | 'unreachable';
+type RegistryOutcome = 'accepted' | 'unauthorized' | 'untrusted' | 'plain-http' | 'unreachable';
 
 /** Classifies a registry's response to a request for a nonexistent image, from the client's error message. */
-export function classify({ code, stderr }: Pick<RunResult, 'code' | 'stderr'>): Answer {
+export function classify({ code, stderr }: Pick<RunResult, 'code' | 'stderr'>): RegistryOutcome {
   if (code === 0) return 'accepted';
   if (/x509:|failed to verify certificate/.test(stderr)) return 'untrusted';
   if (/HTTP response to HTTPS client/.test(stderr)) return 'plain-http';
@@ -29,12 +29,16 @@ export function transportFlags({ engine, registry }: Session): string[] {
   return engine === 'podman' && registry.plainHttp ? ['--tls-verify=false'] : [];
 }
 
-function ask({ run }: Session, program: string, args: string[]): Promise<RunResult> {
+function tryCommand({ run }: Session, program: string, args: string[]): Promise<RunResult> {
   const late = (error: Error) => ({ code: 1, stdout: '', stderr: error.message });
   return run(program, args, { allowFailure: true, timeoutMs: 30_000 }).catch(late);
 }
 
-function refusal({ engine, registry: { host } }: Session, answer: Exclude<Answer, 'accepted'>, { stderr }: RunResult) {
+function refusal(
+  { engine, registry: { host } }: Session,
+  outcome: Exclude<RegistryOutcome, 'accepted'>,
+  { stderr }: RunResult,
+) {
   // Buildx does not read the daemon's certs.d when it pushes an index.
   const trust =
     engine === 'docker'
@@ -45,7 +49,7 @@ function refusal({ engine, registry: { host } }: Session, answer: Exclude<Answer
     untrusted: `the TLS certificate of ${host} is not trusted. Check that it names this host, and ${trust}`,
     'plain-http': `${host} does not use TLS. If that is intended, add --plain-http${engine === 'docker' ? ' and list the host under insecure-registries in daemon.json' : ''}`,
     unreachable: `${host} does not respond as a registry. Check the host and port in --registry`,
-  }[answer];
+  }[outcome];
   return new Error(`${advice}\n  ${stderr.trim().split('\n').at(-1)}`);
 }
 
@@ -56,14 +60,19 @@ function refusal({ engine, registry: { host } }: Session, answer: Exclude<Answer
 export async function checkEngineLogin(session: Session, log: (line: string) => void): Promise<boolean> {
   const { engine, registry } = session;
   const flags = transportFlags(session);
-  const pull = await ask(session, engine, ['pull', '--quiet', ...flags, `${registry.prefix}/operator:login-check`]);
-  const answer = classify(pull);
-  if (answer !== 'accepted' && answer !== 'unauthorized') throw refusal(session, answer, pull);
+  const pull = await tryCommand(session, engine, [
+    'pull',
+    '--quiet',
+    ...flags,
+    `${registry.prefix}/operator:login-check`,
+  ]);
+  const outcome = classify(pull);
+  if (outcome !== 'accepted' && outcome !== 'unauthorized') throw refusal(session, outcome, pull);
   // Without a terminal, login only validates the stored credentials.
-  const loggedIn = (await ask(session, engine, ['login', ...flags, registry.host])).code === 0;
-  if (!loggedIn && answer === 'unauthorized') throw refusal(session, answer, pull);
+  const loggedIn = (await tryCommand(session, engine, ['login', ...flags, registry.host])).code === 0;
+  if (!loggedIn && outcome === 'unauthorized') throw refusal(session, outcome, pull);
   log(loggedIn ? `logged in to ${registry.host}` : `no login for ${registry.host}; pushing anonymously`);
-  return answer === 'accepted';
+  return outcome === 'accepted';
 }
 
 /** Returns flags that give Helm the engine's login and CA. Helm falls back to Docker's login by itself. */
@@ -80,10 +89,10 @@ export async function helmFlags({ engine, registry: { host, plainHttp } }: Sessi
 export async function checkHelmLogin(session: Session, helm: string, admitsMissing: boolean): Promise<void> {
   const { prefix, host } = session.registry;
   const chart = [`oci://${prefix}/quorum-operator`, '--version', '0.0.0-login-check'];
-  const result = await ask(session, helm, ['show', 'chart', ...chart, ...(await helmFlags(session))]);
-  const answer = classify(result);
-  if (answer === 'accepted' || (answer === 'unauthorized' && !admitsMissing)) return;
-  if (answer !== 'unauthorized') throw refusal(session, answer, result);
+  const result = await tryCommand(session, helm, ['show', 'chart', ...chart, ...(await helmFlags(session))]);
+  const outcome = classify(result);
+  if (outcome === 'accepted' || (outcome === 'unauthorized' && !admitsMissing)) return;
+  if (outcome !== 'unauthorized') throw refusal(session, outcome, result);
   throw new Error(`Helm cannot use the login of ${session.engine} for ${host}. Run: helm registry login ${host}`);
 }
 

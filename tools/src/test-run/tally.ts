@@ -11,7 +11,7 @@ export interface Tally {
 const LONGEST_REASON = 600;
 
 /** A failure's message without its stack, on one line. */
-function beginning(message = 'no reason given'): string {
+function failureSummary(message = 'no reason given'): string {
   const [reason = ''] = message.split(/\n\s+at /);
   return reason.replace(/\s+/g, ' ').slice(0, LONGEST_REASON);
 }
@@ -30,7 +30,7 @@ export function tallyOf({ file, error, tests }: FileResult, absent: readonly Nee
   const tallies = tests.map(({ title, state, error }): Partial<Tally> => {
     const name = `${file}: ${title}`;
     if (state === 'passed') return { passed: 1 };
-    if (state === 'failed') return { failed: [`${name}: ${beginning(error)}`] };
+    if (state === 'failed') return { failed: [`${name}: ${failureSummary(error)}`] };
     const need = excuseFor({ file, title }, absent);
     if (need !== undefined) return { skipped: [{ name, reason: `missing ${need.name}` }] };
     // vitest reports the tests after a failed hook as skipped.
@@ -39,5 +39,5 @@ export function tallyOf({ file, error, tests }: FileResult, absent: readonly Nee
       failed: [`${name}: skipped, but no missing prerequisite in tools/src/test-run/needs.ts explains the skip`],
     };
   });
-  return sum([...tallies, { failed: error === undefined ? [] : [`${file}: ${beginning(error)}`] }]);
+  return sum([...tallies, { failed: error === undefined ? [] : [`${file}: ${failureSummary(error)}`] }]);
 }

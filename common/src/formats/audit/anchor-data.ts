@@ -29,14 +29,14 @@ export function parseAnchor(data: string): Anchor | undefined {
  * those from the given accounts count.
  * @param accounts lowercase addresses
  */
-export function findAnchors(answer: unknown, accounts: ReadonlySet<string>): Anchor[] {
-  if (typeof answer !== 'object' || answer === null) return [];
-  if (Array.isArray(answer)) return answer.flatMap((each) => findAnchors(each, accounts));
-  const { from, input, data } = answer as Record<string, unknown>;
+export function findAnchors(response: unknown, accounts: ReadonlySet<string>): Anchor[] {
+  if (typeof response !== 'object' || response === null) return [];
+  if (Array.isArray(response)) return response.flatMap((each) => findAnchors(each, accounts));
+  const { from, input, data } = response as Record<string, unknown>;
   const text = input ?? data;
   if (typeof from === 'string' && typeof text === 'string') {
     const anchor = accounts.has(from.toLowerCase()) ? parseAnchor(text) : undefined;
     return anchor === undefined ? [] : [anchor];
   }
-  return Object.values(answer).flatMap((each) => findAnchors(each, accounts));
+  return Object.values(response).flatMap((each) => findAnchors(each, accounts));
 }

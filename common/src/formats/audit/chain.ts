@@ -33,7 +33,7 @@ export function sha256(text: string): string {
 }
 
 /** Hashes an entry in the first format, whose text does not include its position. */
-export function formerHash(previous: string, sequence: number, entry: string): string {
+export function legacyEntryHash(previous: string, sequence: number, entry: string): string {
   return sha256(`${previous}\n${sequence}\n${entry}`);
 }
 

@@ -36,7 +36,7 @@ export type Purpose =
       kind: 'credential';
       action: CredentialAction;
       /** The affected user, if different from the caller. */
-      user?: Who;
+      user?: AuditActor;
       role?: string;
       /** UUID of the session. */
       session?: string;
@@ -97,7 +97,7 @@ export type CredentialAction =
 export type TypedDomain = Partial<Record<'name' | 'version' | 'chainId' | 'verifyingContract' | 'salt', string>>;
 
 /** The caller. The signer's own requests (nonce gap fillers, checkpoints) have the issuer `quorum-operator`. */
-export interface Who {
+export interface AuditActor {
   issuer: string;
   subject: string;
 }
@@ -114,7 +114,7 @@ export interface Verdict {
 export interface AuditEntry {
   /** Creation time of the entry, RFC 3339. It precedes the signature. */
   time: string;
-  who: Who;
+  who: AuditActor;
   /** Lowercase address. */
   account: string;
   /** CKA_ID, hex. */

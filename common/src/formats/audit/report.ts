@@ -2,7 +2,7 @@
 import { keccak256, toUtf8Bytes } from 'ethers';
 import { canonicalJson } from '../../base/canonical-json.ts';
 import type { CheckpointKeyName } from './chain.ts';
-import type { Who } from './entry.ts';
+import type { AuditActor } from './entry.ts';
 import { signerOf } from './verify-keys.ts';
 
 /** The signed statement about a report. The caller supplies only the SHA-256; the signer fills in the rest. */
@@ -16,7 +16,7 @@ export interface ReportStatement {
   readonly node: string;
   /** RFC 3339. */
   readonly time: string;
-  readonly requestedBy: Who;
+  readonly requestedBy: AuditActor;
   readonly signedBy: CheckpointKeyName;
 }
 

@@ -1,6 +1,6 @@
 /** Parses and validates the lines of an audit log export. */
 import { canonicalJson } from '../../base/canonical-json.ts';
-import { type Checkpoint, formerHash, type Head, type SignedCheckpoint, sha256 } from './chain.ts';
+import { type Checkpoint, type Head, legacyEntryHash, type SignedCheckpoint, sha256 } from './chain.ts';
 import type { Gap, Purpose } from './entry.ts';
 
 /** A parsed entry line. */
@@ -25,11 +25,11 @@ export function parseLine(text: string): EntryLine | SignedCheckpoint | string {
   const { entry, hash, ...rest } = value ?? {};
   if (typeof hash !== 'string') return 'the line is not an audit entry or checkpoint';
   if (isSignedCheckpoint(value)) return value;
-  if (typeof entry === 'string' && isPlace(rest) && Object.keys(rest).length === 3) {
+  if (typeof entry === 'string' && hasChainPosition(rest) && Object.keys(rest).length === 3) {
     const { writer, sequence, previous } = rest;
-    return { head: { writer, sequence, hash }, previous, computed: formerHash(previous, sequence, entry) };
+    return { head: { writer, sequence, hash }, previous, computed: legacyEntryHash(previous, sequence, entry) };
   }
-  if (isPlace(entry) && Object.keys(rest).length === 0) {
+  if (hasChainPosition(entry) && Object.keys(rest).length === 0) {
     const { writer, sequence, previous } = entry;
     const line = { head: { writer, sequence, hash }, previous, computed: sha256(canonicalJson(entry)) };
     const { purpose } = entry as { purpose?: Purpose };
@@ -40,7 +40,7 @@ export function parseLine(text: string): EntryLine | SignedCheckpoint | string {
   return 'the line is not an audit entry or checkpoint';
 }
 
-function isPlace(value: unknown): value is { writer: string; sequence: number; previous: string } {
+function hasChainPosition(value: unknown): value is { writer: string; sequence: number; previous: string } {
   if (typeof value !== 'object' || value === null) return false;
   const { writer, sequence, previous } = value as Record<string, unknown>;
   return typeof writer === 'string' && Number.isSafeInteger(sequence) && typeof previous === 'string';

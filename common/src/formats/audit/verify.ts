@@ -80,7 +80,7 @@ export class AuditVerifier {
   /** The previous checkpoint line, valid or not, so that each fault is reported once. */
   #previous = { number: 0, hash: GENESIS };
   #writer: string | undefined;
-  #seenLast = false;
+  #foundLast = false;
   /** Hashes of the anchors not found yet, keyed by checkpoint number. */
   readonly #anchors = new Map<number, Set<string>>();
   #anchored = 0;
@@ -111,7 +111,7 @@ export class AuditVerifier {
       this.#previous = { number, hash: since.hash };
       for (const head of heads) this.#heads.set(head.writer, head);
     }
-    this.#seenLast = lastCheckpoint === undefined || lastCheckpoint.hash === since?.hash;
+    this.#foundLast = lastCheckpoint === undefined || lastCheckpoint.hash === since?.hash;
   }
 
   line(text: string): void {
@@ -182,7 +182,7 @@ export class AuditVerifier {
   #compareWithLast({ checkpoint, hash }: SignedCheckpoint): void {
     const known = this.#options.lastCheckpoint;
     if (known === undefined || checkpoint.number !== known.checkpoint.number) return;
-    this.#seenLast = true;
+    this.#foundLast = true;
     if (hash !== known.hash) {
       this.#fault({ checkpoint: checkpoint.number, what: 'it differs from the known checkpoint' });
     }
@@ -222,7 +222,7 @@ export class AuditVerifier {
 
   end(): AuditReport {
     const known = this.#options.lastCheckpoint;
-    if (!this.#seenLast && known !== undefined) {
+    if (!this.#foundLast && known !== undefined) {
       const { number, heads } = known.checkpoint;
       this.#fault({ checkpoint: number, what: `cut off: the export ends before the known checkpoint ${number}` });
       for (const { writer, sequence } of heads) {

@@ -100,7 +100,7 @@ async function readFiles(
   tar: AsyncIterable<Uint8Array>,
   visit: (file: TarFile) => Promise<void>,
 ): Promise<IndexEntry[]> {
-  const seen = new Map<string, Checksum>();
+  const checksums = new Map<string, Checksum>();
   let index: Index | undefined;
   for await (const { path, size, body } of readTar(tar)) {
     if (index !== undefined) throw new DamagedArchiveError(`${path} follows its index`);
@@ -112,15 +112,15 @@ async function readFiles(
     const hashed = hashing(body, hash);
     await visit({ path, size, body: hashed });
     for await (const _ of hashed);
-    seen.set(path, { size, sha256: hash.digest('hex') });
+    checksums.set(path, { size, sha256: hash.digest('hex') });
   }
   if (index === undefined) throw new DamagedArchiveError('it has no index');
   for (const { path, size, sha256 } of index.files) {
-    const found = seen.get(path);
+    const found = checksums.get(path);
     if (found === undefined) throw new DamagedArchiveError(`${path} is missing`);
     if (found.size !== size || found.sha256 !== sha256) throw new DamagedArchiveError(`${path} differs from its index`);
   }
-  if (seen.size !== index.files.length) throw new DamagedArchiveError('it has files that are not in its index');
+  if (checksums.size !== index.files.length) throw new DamagedArchiveError('it has files that are not in its index');
   return index.files;
 }
 

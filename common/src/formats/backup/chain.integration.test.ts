@@ -14,17 +14,17 @@ import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { encodeRlp } from 'ethers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type ChainCopy, copyChain, judgeTrial, readCopy, unpackChain } from './chain.ts';
+import { type ChainCopy, copyChain, evaluateRestoreTest, readCopy, unpackChain } from './chain.ts';
 import { BackupError } from './failure.ts';
-import { trialFiles } from './trial-files.ts';
+import { restoreTestFiles } from './trial-files.ts';
 import { VolumeDestination } from './volume.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'backup-chain-'));
 const geth = process.env.GOQUORUM_BIN;
 let identity: string;
-let made = 0;
+let folderCount = 0;
 const folder = () => {
-  const path = join(root, String(made++));
+  const path = join(root, String(folderCount++));
   mkdirSync(path);
   return path;
 };
@@ -83,46 +83,50 @@ describe('chain data of a stopped node', () => {
 
   it('is not reported as damaged when the connection breaks', async () => {
     const { copy } = await copyOf(dataFolder());
-    const away = new BackupError('DestinationUnreachable', 'the connection was closed');
-    const broken = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(away) }) };
-    await expect(unpackChain(broken, copy, [identity])).rejects.toBe(away);
+    const unreachable = new BackupError('DestinationUnreachable', 'the connection was closed');
+    const broken = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(unreachable) }) };
+    await expect(unpackChain(broken, copy, [identity])).rejects.toBe(unreachable);
   });
 });
 
 describe('the restore test of a cold copy', () => {
-  const said = (exit: string, log: string, number?: string) => {
-    const trial = folder();
-    writeFileSync(join(trial, trialFiles.exit), exit);
-    writeFileSync(join(trial, trialFiles.log), log);
+  const gethResult = (exit: string, log: string, number?: string) => {
+    const restoreTest = folder();
+    writeFileSync(join(restoreTest, restoreTestFiles.exit), exit);
+    writeFileSync(join(restoreTest, restoreTestFiles.log), log);
     const header = ['0x', '0x', '0x', '0x', '0x', '0x', '0x', '0x01', number ?? '0x'];
-    if (number) writeFileSync(join(trial, trialFiles.block), Buffer.from(encodeRlp([header, [], []]).slice(2), 'hex'));
-    return () => judgeTrial(trial, { node: 'member', block: 300 });
+    if (number)
+      writeFileSync(
+        join(restoreTest, restoreTestFiles.block),
+        Buffer.from(encodeRlp([header, [], []]).slice(2), 'hex'),
+      );
+    return () => evaluateRestoreTest(restoreTest, { node: 'member', block: 300 });
   };
 
   it('passes when geth exports the expected block, and notes a stand-in for geth', () => {
-    expect(said('0\n', '', '0x012c')()).toBe('ChainData');
-    expect(said('1\n', 'Fatal: the stand-in for geth has no blocks to export')()).toContain('stand-in');
+    expect(gethResult('0\n', '', '0x012c')()).toBe('ChainData');
+    expect(gethResult('1\n', 'Fatal: the stand-in for geth has no blocks to export')()).toContain('stand-in');
   });
 
   it.each([
-    ['a geth error', said('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
-    ['a different block', said('0', '', '0x0c'), /block 12\b.*block 300/],
-    ['a run that exports no block', said('0', 'done'), /block 300.*done/],
-    ['a run without output', () => judgeTrial(folder(), { node: 'member', block: 300 }), 'no output'],
-  ])('refuses %s', (_, judge, words) => {
-    expect(judge).toThrow(words);
+    ['a geth error', gethResult('1', 'Fatal: Failed to open database: corrupted'), 'corrupted'],
+    ['a different block', gethResult('0', '', '0x0c'), /block 12\b.*block 300/],
+    ['a run that exports no block', gethResult('0', 'done'), /block 300.*done/],
+    ['a run without output', () => evaluateRestoreTest(folder(), { node: 'member', block: 300 }), 'no output'],
+  ])('refuses %s', (_, evaluate, message) => {
+    expect(evaluate).toThrow(message);
   });
 });
 
 describe.skipIf(geth === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
   const run = (...args: string[]) =>
     spawnSync(geth!, args, { env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH }, encoding: 'utf8' });
-  const trial = (directory: string) => {
-    const block = join(directory, trialFiles.block);
+  const restoreTest = (directory: string) => {
+    const block = join(directory, restoreTestFiles.block);
     const { status, stderr } = run('--datadir', directory, 'export', block, '0', '0');
-    writeFileSync(join(directory, trialFiles.exit), String(status));
-    writeFileSync(join(directory, trialFiles.log), stderr);
-    return () => judgeTrial(directory, { node: 'member', block: 0 });
+    writeFileSync(join(directory, restoreTestFiles.exit), String(status));
+    writeFileSync(join(directory, restoreTestFiles.log), stderr);
+    return () => evaluateRestoreTest(directory, { node: 'member', block: 0 });
   };
 
   it('exports a block from an intact copy and fails on damaged tables', async () => {
@@ -143,10 +147,10 @@ describe.skipIf(geth === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
     expect(init.status, init.stderr).toBe(0);
     const copied = await copyOf(data);
     const whole = await unpacked(copied);
-    expect(trial(whole)()).toBe('ChainData');
+    expect(restoreTest(whole)()).toBe('ChainData');
     const damaged = await unpacked(copied);
     for (const name of readdirSync(join(damaged, 'geth/chaindata'), { withFileTypes: true }))
       if (name.isFile()) truncateSync(join(damaged, 'geth/chaindata', name.name), 0);
-    expect(trial(damaged)).toThrow(expect.objectContaining({ reason: 'RestoreFailed' }));
+    expect(restoreTest(damaged)).toThrow(expect.objectContaining({ reason: 'RestoreFailed' }));
   });
 });

@@ -16,7 +16,7 @@ import { decodeRlp } from 'ethers';
 import { type ArchiveFile, readArchive, writeArchive } from './archive.ts';
 import { BackupError } from './failure.ts';
 import type { Manifest } from './manifest.ts';
-import { trialFiles } from './trial-files.ts';
+import { restoreTestFiles } from './trial-files.ts';
 
 /** File name of the chain data archive, stored next to the main archive. */
 export const CHAIN_FILE = 'chain.tar.gz.age';
@@ -139,14 +139,14 @@ export async function unpackChain(
  * @returns the entry for the backup's contents
  * @throws BackupError RestoreFailed with geth's output
  */
-export function judgeTrial(directory: string, { node, block }: Pick<ChainCopy, 'node' | 'block'>): string {
+export function evaluateRestoreTest(directory: string, { node, block }: Pick<ChainCopy, 'node' | 'block'>): string {
   const read = (name: string) => (existsSync(join(directory, name)) ? readFileSync(join(directory, name), 'utf8') : '');
-  const log = read(trialFiles.log).trim();
-  if (read(trialFiles.exit).trim() !== '0') {
+  const log = read(restoreTestFiles.log).trim();
+  if (read(restoreTestFiles.exit).trim() !== '0') {
     if (STAND_IN.test(log)) return 'ChainData (head not read: the image is a stand-in for geth)';
     throw failed(node, `geth cannot open it: ${log.slice(-600) || 'no output'}`);
   }
-  const file = join(directory, trialFiles.block);
+  const file = join(directory, restoreTestFiles.block);
   const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
   let number: number;
   try {

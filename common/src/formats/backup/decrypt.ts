@@ -38,7 +38,7 @@ export async function* decrypt(
   identities: readonly string[],
   expected?: Checksum,
 ): AsyncGenerator<Uint8Array> {
-  const input = new Measured(source);
+  const input = new MeasuredStream(source);
   let part: 'header' | 'content' = 'header';
   try {
     const decrypter = decrypterOf(identities);
@@ -68,7 +68,12 @@ function decrypterOf(identities: readonly string[]): Decrypter {
   return decrypter;
 }
 
-async function diagnose(cause: Error, part: string, input: Measured, expected: Checksum | undefined): Promise<unknown> {
+async function diagnose(
+  cause: Error,
+  part: string,
+  input: MeasuredStream,
+  expected: Checksum | undefined,
+): Promise<unknown> {
   const noMatch = cause.message.startsWith('no identity matched');
   // Only the checksum shows whether the identity is wrong, or the header's entry for it was changed.
   if (noMatch && expected) await input.drain();
@@ -88,7 +93,7 @@ async function diagnose(cause: Error, part: string, input: Measured, expected: C
  * Counts and hashes the bytes read. A reader that stops early does not close the source, so the rest can still be
  * measured.
  */
-class Measured implements AsyncIterable<Uint8Array> {
+class MeasuredStream implements AsyncIterable<Uint8Array> {
   size = 0;
   start = Buffer.alloc(0);
   /** The error that the source threw, if any. */

@@ -42,7 +42,7 @@ function manifest(name: string, time: string): Manifest {
 
 const reasonOf = (work: Promise<unknown>) => work.then(() => 'none').catch((error) => [error.reason, error.message]);
 
-async function whatItDoes(destination: Destination): Promise<void> {
+async function expectBackupLifecycle(destination: Destination): Promise<void> {
   expect(await list(destination)).toEqual([]);
   await store(destination, manifest('b1', '2026-01-01T00:00:00Z'), archiveFile);
   await store(destination, manifest('b2', '2026-01-02T00:00:00Z'), archiveFile);
@@ -67,7 +67,7 @@ async function whatItDoes(destination: Destination): Promise<void> {
 
 describe('a volume', () => {
   it('stores, lists and removes backups without touching other files', () =>
-    whatItDoes(new VolumeDestination(join(folder, 'volume'), 'claim backups')));
+    expectBackupLifecycle(new VolumeDestination(join(folder, 'volume'), 'claim backups')));
 
   it('is named in the error when it is not writable', async () => {
     const destination = new VolumeDestination(join(archiveFile, 'no-folder'), 'claim backups');
@@ -134,7 +134,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     (request, forward) =>
       /attempt=[12];/.test(String(request.headers['amz-sdk-request'])) ? fault(request, forward) : forward();
 
-  it('stores, lists and removes backups without touching other files', () => whatItDoes(bucket()));
+  it('stores, lists and removes backups without touching other files', () => expectBackupLifecycle(bucket()));
 
   it('lists all pages', async () => {
     const page = (name: string, next = '') =>
@@ -281,19 +281,19 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       ],
     ])('blames the bucket, not the backup, if the server %s', async (_, fault) => {
       const destination = bucket({ ...stored, endpoint: (await proxy(fault)).endpoint });
-      const words = expect.stringMatching(/bucket backups.*localhost/);
-      expect(await reasonOf(holdsArchive(destination))).toEqual(['DestinationUnreachable', words]);
+      const message = expect.stringMatching(/bucket backups.*localhost/);
+      expect(await reasonOf(holdsArchive(destination))).toEqual(['DestinationUnreachable', message]);
     });
 
     it('is not continued with the bytes of another object', async () => {
-      const place = { folder: randomUUID() };
-      await bucket(place).putText('b/x', 'the first text');
+      const location = { folder: randomUUID() };
+      await bucket(location).putText('b/x', 'the first text');
       const { endpoint } = await proxy(async ({ headers }, forward) => {
         if (!headers.range) return { ...(await forward()), breakAfter: 4 };
-        await bucket(place).putText('b/x', 'one other text');
+        await bucket(location).putText('b/x', 'one other text');
         return forward();
       });
-      await expect(bucket({ ...place, endpoint }).getText('b/x')).rejects.toThrow('PreconditionFailed');
+      await expect(bucket({ ...location, endpoint }).getText('b/x')).rejects.toThrow('PreconditionFailed');
     });
   });
 
@@ -326,9 +326,9 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'ECONNREFUSED',
     ],
     ['an untrusted CA', async () => ({ ca: undefined }), 'DestinationUnreachable', 'certificate'],
-  ])('explains %s', async (_, change, reason, words) => {
+  ])('explains %s', async (_, change, reason, message) => {
     const destination = bucket(await change());
-    const expected = [reason, expect.stringContaining(words)];
+    const expected = [reason, expect.stringContaining(message)];
     expect(await reasonOf(destination.getText('b/x'))).toEqual(expected);
     expect(await reasonOf(list(destination))).toEqual(expected);
   });
@@ -344,8 +344,8 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'token' in files
         ? { webIdentity: { roleArn: ROLE_ARN, tokenFile, stsEndpoint: endpoint, sessionName: 'test' } }
         : { credentialsDirectory: directory };
-    const place = { endpoint, bucket, folder: randomUUID(), region: 'us-east-1', caFile: join(directory, 'ca') };
-    return { destination: openDestination({ kind: 's3', ...place, ...credentials }), tokenFile };
+    const location = { endpoint, bucket, folder: randomUUID(), region: 'us-east-1', caFile: join(directory, 'ca') };
+    return { destination: openDestination({ kind: 's3', ...location, ...credentials }), tokenFile };
   }
 
   it.each(Object.entries(savedAs))('keys, token and CA may be saved as %s', async (_, save) => {
@@ -385,12 +385,12 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
 
   describe('with a web identity', () => {
     const tokenOf = ({ body }: Exchange) => new URLSearchParams(body.toString()).get('WebIdentityToken');
-    const asksSts = ({ method, url }: Exchange) => method === 'POST' && url.pathname === '/';
+    const isStsRequest = ({ method, url }: Exchange) => method === 'POST' && url.pathname === '/';
 
     it('stores, lists and removes backups with one STS session', async () => {
       const { endpoint, requests } = await proxy();
-      await whatItDoes(mounted({ token: server.token() }, { endpoint }).destination);
-      expect(requests.filter(asksSts)).toHaveLength(1);
+      await expectBackupLifecycle(mounted({ token: server.token() }, { endpoint }).destination);
+      expect(requests.filter(isStsRequest)).toHaveLength(1);
     });
 
     it('renews credentials that are about to expire during an upload', async () => {
@@ -416,7 +416,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       expired = requests.at(-1)!.headers['x-amz-security-token'];
       writeFileSync(tokenFile, tokens[1]!);
       expect(await destination.getText('b/x')).toBe('x');
-      expect(requests.filter(asksSts).map(tokenOf)).toEqual(tokens);
+      expect(requests.filter(isStsRequest).map(tokenOf)).toEqual(tokens);
     });
 
     it('retries an STS request after a 503', async () => {

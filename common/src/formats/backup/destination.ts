@@ -76,7 +76,7 @@ export interface Survey {
 }
 
 /** Folders read concurrently. A bucket without retention can grow to thousands. */
-const AT_ONCE = 16;
+const READ_CONCURRENCY = 16;
 
 export async function survey(destination: Destination): Promise<Survey> {
   const stored: Stored[] = [];
@@ -91,8 +91,8 @@ export async function survey(destination: Destination): Promise<Survey> {
     return [storedOf(parsed.data, (await destination.getText(`${name}/${VERIFIED_FILE}`)) !== undefined)];
   };
   const names = await destination.folders();
-  for (let index = 0; index < names.length; index += AT_ONCE)
-    stored.push(...(await Promise.all(names.slice(index, index + AT_ONCE).map(read))).flat());
+  for (let index = 0; index < names.length; index += READ_CONCURRENCY)
+    stored.push(...(await Promise.all(names.slice(index, index + READ_CONCURRENCY).map(read))).flat());
   return { stored: newestFirst(stored, new Date()), incomplete, damaged };
 }
 
@@ -139,8 +139,8 @@ export function leftovers({ stored, incomplete }: Pick<Survey, 'stored' | 'incom
     (name) => name.startsWith(`${backup}-`) && /^\d{14}$/.test(name.slice(backup.length + 1)),
   );
   const failed = stored.filter(({ restored, restoreTest }) => restoreTest && !restored).map(({ name }) => name);
-  const proved = stored.some(({ restored }) => restored);
-  return [...ours, ...(proved ? failed : failed.slice(1))];
+  const anyRestored = stored.some(({ restored }) => restored);
+  return [...ours, ...(anyRestored ? failed : failed.slice(1))];
 }
 
 export async function removeLeftovers(destination: Destination, backup: string): Promise<void> {

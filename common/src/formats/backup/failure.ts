@@ -33,7 +33,7 @@ export function ignoreDenied(error: unknown): undefined {
 }
 
 /** Error for a database that does not fit in the restore test's memory. It does not mean that the backup is damaged. */
-export function noRoom(what: string): BackupError {
+export function outOfMemory(what: string): BackupError {
   return new BackupError(
     'BackupFailed',
     `the restore test could not run: ${what} does not fit in memory; raise spec.resources.limits.memory`,

@@ -32,9 +32,9 @@ export function bucketError(error: unknown, where: string, permissionsHint: stri
   const isFull = code === 'QuotaExceeded' || code === 'XMinioStorageFull' || status === 507;
   const hint = isFull ? undefined : status === 403 ? permissionsHint : HINTS[code];
   // The SDK's error is not kept as the cause: it holds the signed request, with the session token.
-  const words = refused(where, refusal, hint);
-  if (code === 'AccessDenied' || code === 'HTTP 403') return new AccessDeniedError(words);
-  return new BackupError(isFull ? 'DestinationFull' : 'DestinationRefused', words);
+  const message = refused(where, refusal, hint);
+  if (code === 'AccessDenied' || code === 'HTTP 403') return new AccessDeniedError(message);
+  return new BackupError(isFull ? 'DestinationFull' : 'DestinationRefused', message);
 }
 
 const HINTS: Readonly<Record<string, string>> = {

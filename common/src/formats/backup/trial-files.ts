@@ -2,7 +2,7 @@
  * Files through which restore test containers exchange data with third-party programs, such as geth's exit code and
  * output.
  */
-export const trialFiles = {
+export const restoreTestFiles = {
   exit: 'exit',
   log: 'log',
   /** The block that geth exported. */

@@ -17,7 +17,7 @@ export class VolumeDestination implements Destination {
 
   async putFile(path: string, file: string): Promise<void> {
     await this.#try(async () => {
-      const target = await this.#place(path);
+      const target = await this.#prepareTarget(path);
       // Write under a temporary name and rename, so that a crash leaves no partial file.
       await copyFile(file, `${target}.part`);
       await flush(`${target}.part`);
@@ -27,7 +27,7 @@ export class VolumeDestination implements Destination {
 
   async putText(path: string, text: string): Promise<void> {
     await this.#try(async () => {
-      const target = await this.#place(path);
+      const target = await this.#prepareTarget(path);
       await writeFile(`${target}.part`, text);
       await flush(`${target}.part`);
       await rename(`${target}.part`, target);
@@ -69,7 +69,7 @@ export class VolumeDestination implements Destination {
     });
   }
 
-  async #place(path: string): Promise<string> {
+  async #prepareTarget(path: string): Promise<string> {
     const target = join(this.#folder, path);
     await mkdir(dirname(target), { recursive: true, mode: 0o750 });
     return target;

@@ -93,8 +93,8 @@ export class ChainedLog {
   #chain(line: string): string {
     if (this.#secret !== undefined && line.includes(this.#secret)) this.#leaks += 1;
     this.#sequence += 1;
-    const place = `"chain":{"writer":"${this.#writer}","sequence":${this.#sequence},"previous":"${this.#previous}"}}`;
-    const text = `${line.slice(0, -1)}${line.length > 2 ? ',' : ''}${place}`;
+    const chainField = `"chain":{"writer":"${this.#writer}","sequence":${this.#sequence},"previous":"${this.#previous}"}}`;
+    const text = `${line.slice(0, -1)}${line.length > 2 ? ',' : ''}${chainField}`;
     this.#previous = lineHash(text);
     return text;
   }

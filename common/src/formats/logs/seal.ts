@@ -26,7 +26,7 @@ import { GENESIS } from './chain.ts';
 export const MANIFEST = 'manifest.ndjson';
 const DOMAIN = 'quorum-operator log export v1\n';
 /** Maximum size of a segment, which is held in memory. */
-const PIECE = 16 * 1024 * 1024;
+const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /** A run of whole lines from one collector file, as stored in the backup directory. */
 export interface Segment {
@@ -88,7 +88,7 @@ export function sealLogs({ logs, backup, key, retentionDays, now = new Date() }:
   dropTorn(join(backup, MANIFEST));
   const manifest = readManifest(backup);
   const sources = filesOf(logs);
-  const ends = endsOf(logs, sources, manifest);
+  const ends = sealedOffsets(logs, sources, manifest);
   let previous = manifest.at(-1)?.hash ?? GENESIS;
   let number = manifest.at(-1)?.segment.number ?? 0;
   let fresh = 0;
@@ -140,11 +140,15 @@ function dropTorn(manifest: string): void {
  * Returns the offset up to which each file is sealed. A rotated file continues under its new name, and the old name
  * restarts at 0.
  */
-function endsOf(logs: string, sources: readonly string[], manifest: readonly SealedSegment[]): Map<string, number> {
+function sealedOffsets(
+  logs: string,
+  sources: readonly string[],
+  manifest: readonly SealedSegment[],
+): Map<string, number> {
   const last = new Map(manifest.map(({ segment }) => [segment.source, segment]));
   const ends = new Map<string, number>();
   const take = (source: string, segment: Segment) => {
-    if (!holds(join(logs, source), segment)) return false;
+    if (!containsSegment(join(logs, source), segment)) return false;
     ends.set(source, segment.offset + segment.bytes);
     return true;
   };
@@ -156,7 +160,7 @@ function endsOf(logs: string, sources: readonly string[], manifest: readonly Sea
 }
 
 /** Whether a file still contains the segment at its sealed offset. */
-function holds(file: string, { offset, bytes, sha256 }: Segment): boolean {
+function containsSegment(file: string, { offset, bytes, sha256 }: Segment): boolean {
   return (
     createHash('sha256')
       .update(readAt(file, offset, bytes))
@@ -173,7 +177,7 @@ function filesOf(folder: string): string[] {
 
 /** Reads the next segment, up to its last line feed. Empty if there is no complete line yet. */
 function wholeLines(file: string, offset: number): Buffer {
-  const bytes = readAt(file, offset, PIECE);
+  const bytes = readAt(file, offset, SEGMENT_BYTES);
   return bytes.subarray(0, bytes.lastIndexOf(10) + 1);
 }
 

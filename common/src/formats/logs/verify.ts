@@ -86,9 +86,9 @@ export class LogVerifier {
     const fault = (what: string) => this.#fault({ file, line: number, writer, sequence, what });
     const own = lineHash(found.line);
     const chain = this.#chains.get(writer) ?? this.#begin(writer, sequence, previous);
-    const seen = chain.recent.get(sequence);
-    if (seen !== undefined) {
-      if (seen === own) this.#repeated += 1;
+    const earlierHash = chain.recent.get(sequence);
+    if (earlierHash !== undefined) {
+      if (earlierHash === own) this.#repeated += 1;
       else fault('changed: an earlier line has the same number and different content');
       return;
     }
@@ -166,7 +166,7 @@ export class LogVerifier {
   }
 }
 
-interface Found {
+interface ChainedLine {
   line: string;
   chain: { writer: string; sequence: number; previous: string };
   checkpoint?: LogCheckpoint;
@@ -187,7 +187,7 @@ function bodies(text: string): string[] {
   return scopes.flatMap(({ logRecords = [] }) => logRecords.map(({ body }) => body?.stringValue ?? ''));
 }
 
-function unwrap(text: string): Found | undefined {
+function unwrap(text: string): ChainedLine | undefined {
   const value = parse(text);
   if (value === undefined) return undefined;
   const inner =
@@ -212,7 +212,7 @@ function parse(text: string): Record<string, unknown> | undefined {
   }
 }
 
-function isChain(value: unknown): value is Found['chain'] {
+function isChain(value: unknown): value is ChainedLine['chain'] {
   if (typeof value !== 'object' || value === null) return false;
   const { writer, sequence, previous } = value as Record<string, unknown>;
   return typeof writer === 'string' && Number.isSafeInteger(sequence) && typeof previous === 'string';

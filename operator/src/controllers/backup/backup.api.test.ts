@@ -30,14 +30,14 @@ import {
 import { backupSelector } from '../../domain/backup/frame.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
-import { observeStore } from '../checklist/observe/backup-looks.ts';
+import { observeDestination } from '../checklist/observe/backup-looks.ts';
 import { quorumBackupController } from './controller.ts';
 import { gather } from './gather.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `qb${unique}`;
 const namespace = `${consortium}-alpha`;
-const LOOKS = `${labels.instance}=nightly,${labels.component}=backup-look`;
+const DESTINATION_CHECKS = `${labels.instance}=nightly,${labels.component}=backup-look`;
 const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
 
 let client: KubeClient;
@@ -64,7 +64,7 @@ const secret = (name: string, data: Record<string, string> = { a: 'YQ==' }) =>
   client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data });
 
 /** Stands in for the kubelet and the Job controller: finishes the Job with a pod that has this termination message. */
-async function end(job: Job, words: object, container: 'write' | 'prove'): Promise<void> {
+async function finishJob(job: Job, report: object, container: 'write' | 'prove'): Promise<void> {
   const name = job.metadata.name;
   const template = job.spec.template;
   await client.create(PODS, {
@@ -73,9 +73,9 @@ async function end(job: Job, words: object, container: 'write' | 'prove'): Promi
     metadata: { name, namespace, labels: { ...template.metadata!.labels, 'batch.kubernetes.io/job-name': name } },
     spec: { ...template.spec, containers: template.spec.containers },
   });
-  const ok = (words as { ok?: boolean }).ok !== false;
+  const ok = (report as { ok?: boolean }).ok !== false;
   const now = new Date().toISOString().replace(/\.\d{3}Z$/, 'Z');
-  const message = JSON.stringify(words);
+  const message = JSON.stringify(report);
   const terminated = { exitCode: ok ? 0 : 1, reason: ok ? 'Completed' : 'Error', finishedAt: now, message };
   const status = { name: container, image: 'i', imageID: '', ready: false, restartCount: 0, state: { terminated } };
   const field = container === 'write' ? 'initContainerStatuses' : 'containerStatuses';
@@ -122,8 +122,12 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `qb-operator-${unique}`);
   operator = await startOperator(apiServer().kubeconfig, `qb-operator-${unique}`, [quorumBackupController]);
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels: namespaceLabels },
+  });
   // The test API server has no controller that creates the default ServiceAccount.
   await client.create(SERVICEACCOUNTS, {
     apiVersion: 'v1',
@@ -136,7 +140,7 @@ afterAll(async () => {
   await client?.close();
 });
 
-const wanted = (name: string, spec: object = {}) =>
+const quorumBackup = (name: string, spec: object = {}) =>
   testMember(consortium, 'QuorumBackup', name, {
     recipients: [RECIPIENT],
     destination: { volume: { claimName: 'backups' } },
@@ -146,7 +150,7 @@ const wanted = (name: string, spec: object = {}) =>
 
 describe('a QuorumBackup', () => {
   it('reports each missing prerequisite in turn', async () => {
-    await client.create(QUORUMBACKUPS, wanted('nightly'));
+    await client.create(QUORUMBACKUPS, quorumBackup('nightly'));
     await becomes('ConsortiumNotFound');
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', { role: 'Member' }));
     await client.create(CONSORTIUMS, testConsortium(consortium));
@@ -184,10 +188,10 @@ describe('a QuorumBackup', () => {
   it('finds its running Job before the cache shows it', async () => {
     const [job] = await jobsOf();
     const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
-    const behind = vi.spyOn(operator.deps.informers.of(JOBS), 'list').mockReturnValue([]);
+    const staleCache = vi.spyOn(operator.deps.informers.of(JOBS), 'list').mockReturnValue([]);
     const { jobs } = await gather(operator.deps, backup, true);
-    expect(behind).toHaveBeenCalled();
-    behind.mockRestore();
+    expect(staleCache).toHaveBeenCalled();
+    staleCache.mockRestore();
     expect(jobs).toMatchObject([{ name: job!.metadata.name, state: 'running' }]);
   });
 
@@ -220,7 +224,7 @@ describe('a QuorumBackup', () => {
 
   it('is Ready and current after a successful restore test', async () => {
     const [job] = await jobsOf();
-    await end(job!, succeeded(job!.metadata.name), 'prove');
+    await finishJob(job!, succeeded(job!.metadata.name), 'prove');
     await becomes('BackupCurrent');
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
     expect(await state()).toMatchObject({
@@ -232,14 +236,18 @@ describe('a QuorumBackup', () => {
 
   it('checks its destination with a pod that mounts only the destination, read-only', async () => {
     const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
-    expect(await observeStore(operator.deps, backup)).toBeUndefined();
-    const [job] = (await client.list(JOBS, { namespace, labelSelector: LOOKS })).items;
+    expect(await observeDestination(operator.deps, backup)).toBeUndefined();
+    const [job] = (await client.list(JOBS, { namespace, labelSelector: DESTINATION_CHECKS })).items;
     const { containers, volumes } = job!.spec.template.spec;
     expect(volumes).toEqual([{ name: 'destination', persistentVolumeClaim: { claimName: 'backups' } }]);
     expect(containers[0]!.volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
-    await end(job!, { damaged: ['nightly-1'] }, 'prove');
-    const seen = await eventually(() => observeStore(operator.deps, backup), 'the result of the check', 30_000);
-    expect(seen).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
+    await finishJob(job!, { damaged: ['nightly-1'] }, 'prove');
+    const observed = await eventually(
+      () => observeDestination(operator.deps, backup),
+      'the result of the check',
+      30_000,
+    );
+    expect(observed).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
     // The check Job does not count as a backup Job.
     expect(await jobsOf()).toHaveLength(1);
   });
@@ -249,11 +257,11 @@ describe('a QuorumBackup', () => {
     await becomes('BackupLost');
     const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
     const later = { ...operator.deps, now: () => new Date(Date.now() + 600_000) };
-    await observeStore(later, backup);
-    const looks = await client.list(JOBS, { namespace, labelSelector: LOOKS });
-    const job = looks.items.find(({ status }) => !status?.conditions)!;
+    await observeDestination(later, backup);
+    const checks = await client.list(JOBS, { namespace, labelSelector: DESTINATION_CHECKS });
+    const job = checks.items.find(({ status }) => !status?.conditions)!;
     const { name, time, contents } = (await state())!.lastVerified!;
-    await end(job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');
+    await finishJob(job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
   });
 
@@ -269,7 +277,7 @@ describe('a QuorumBackup', () => {
       'another Job',
       30_000,
     );
-    await end(job, { ok: false, reason: 'DestinationFull', message: 'claim backups is full' }, 'write');
+    await finishJob(job, { ok: false, reason: 'DestinationFull', message: 'claim backups is full' }, 'write');
     const condition = await becomes('DestinationFull');
     expect(condition).toMatchObject({ status: 'False' });
     expect(condition.message).toContain('claim backups is full');
@@ -291,7 +299,7 @@ describe('a QuorumBackup', () => {
       30_000,
     );
     const retention = { retentionFailure: '1 old backup could not be deleted', keptCount: 40 };
-    await end(job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
+    await finishJob(job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
     await becomes('BackupCurrent');
     expect(await state()).toMatchObject(retention);
     expect((await state())?.conditions).toContainEqual(expect.objectContaining({ type: 'RetentionFailed' }));
@@ -300,16 +308,16 @@ describe('a QuorumBackup', () => {
   });
 
   it('waits for a future schedule without a Job, and stalls on a schedule that never fires', async () => {
-    await client.create(QUORUMBACKUPS, wanted('yearly', { schedule: '0 0 1 1 *' }));
+    await client.create(QUORUMBACKUPS, quorumBackup('yearly', { schedule: '0 0 1 1 *' }));
     await becomes('BackupPending', 'Ready', 'yearly');
     expect(await jobsOf('yearly')).toEqual([]);
     expect((await state('yearly'))?.nextSchedule).toMatch(/-01-01T00:00:00Z$/);
-    await client.create(QUORUMBACKUPS, wanted('never', { schedule: '0 0 31 2 *' }));
+    await client.create(QUORUMBACKUPS, quorumBackup('never', { schedule: '0 0 31 2 *' }));
     expect((await becomes('ScheduleInvalid', 'Stalled', 'never')).message).toContain('no date');
   });
 
   it('deletes a Job that cannot start when spec.pod changes, and creates the next with the new settings', async () => {
-    await client.create(QUORUMBACKUPS, wanted('stuck', { contents: ['Authority'] }));
+    await client.create(QUORUMBACKUPS, quorumBackup('stuck', { contents: ['Authority'] }));
     await becomes('BackupRunning', 'Ready', 'stuck');
     const pod = { tolerations: [{ key: 'ledger', operator: 'Exists' }] };
     await client.patch(QUORUMBACKUPS, { namespace, name: 'stuck' }, { spec: { pod } });
@@ -327,14 +335,14 @@ describe('a QuorumBackup', () => {
   it("names the key that is missing from the bucket's credentials Secret", async () => {
     await secret('s3', { accessKeyId: 'YQ==' });
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', credentialsSecretRef: { name: 's3' } };
-    await client.create(QUORUMBACKUPS, wanted('bucket', { destination: { s3 } }));
+    await client.create(QUORUMBACKUPS, quorumBackup('bucket', { destination: { s3 } }));
     expect((await becomes('DestinationNotFound', 'Ready', 'bucket')).message).toMatch(/Secret s3.*secretAccessKey/);
   });
 
   it('needs no Secret with a web identity, and runs its Job under a dedicated ServiceAccount', async () => {
     const webIdentity = { roleArn: 'arn:aws:iam::111122223333:role/quorum-backup' };
     const s3 = { endpoint: 'https://s3.example', bucket: 'backups', webIdentity };
-    const { metadata } = await client.create(QUORUMBACKUPS, wanted('role', { destination: { s3 } }));
+    const { metadata } = await client.create(QUORUMBACKUPS, quorumBackup('role', { destination: { s3 } }));
     await becomes('BackupRunning', 'Ready', 'role');
     const pod = (await jobsOf('role'))[0]!.spec.template.spec;
     expect(pod).toMatchObject({ serviceAccountName: 'role.backup-token', automountServiceAccountToken: false });
@@ -353,7 +361,7 @@ describe('a QuorumBackup', () => {
   });
 
   it('reports SnapshotNotReady when the cluster has no VolumeSnapshot API', async () => {
-    await client.create(QUORUMBACKUPS, wanted('chain', { chainData: { nodeRef: { name: 'member' } } }));
+    await client.create(QUORUMBACKUPS, quorumBackup('chain', { chainData: { nodeRef: { name: 'member' } } }));
     expect((await becomes('SnapshotNotReady', 'Ready', 'chain')).message).toContain('snapshot.storage.k8s.io/v1');
   });
 });

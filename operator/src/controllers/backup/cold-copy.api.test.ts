@@ -27,7 +27,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { DoorClient, type DoorTarget } from '../../domain/gateway-client/client.ts';
+import { GatewayClient, type GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { leaseName } from '../../domain/rollout/consortium-lock.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
@@ -41,9 +41,9 @@ const [VALIDATOR, MEMBER] = ['alpha-validator', 'alpha-member'];
 const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
 
 /** Fake gateways whose chain advances by one block on every status request. */
-class TestDoors extends DoorClient {
+class TestGateways extends GatewayClient {
   head = 1000;
-  override async status({ servername }: DoorTarget): Promise<NodeStatus> {
+  override async status({ servername }: GatewayTarget): Promise<NodeStatus> {
     this.head += 1;
     const time = new Date();
     return nodeStatus({
@@ -57,7 +57,7 @@ class TestDoors extends DoorClient {
     });
   }
   override async consensus(
-    _: DoorTarget,
+    _: GatewayTarget,
     method: ConsensusMethod,
     [number]: readonly unknown[] = [],
   ): Promise<unknown> {
@@ -70,7 +70,7 @@ class TestDoors extends DoorClient {
     return 'chain_reorg_executes 0\n';
   }
 }
-const doors = new TestDoors({ credentials: () => undefined });
+const gateways = new TestGateways({ credentials: () => undefined });
 
 let client: KubeClient;
 let operator: TestOperator;
@@ -89,7 +89,7 @@ const replicas = (wanted: number) =>
     40_000,
   );
 const start = () =>
-  startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController, quorumBackupController], doors);
+  startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController, quorumBackupController], gateways);
 const jobOf = (backup: string) =>
   eventually(
     async () => {
@@ -101,12 +101,12 @@ const jobOf = (backup: string) =>
   );
 
 /** Stands in for the StatefulSet controller: marks the current generation as observed. */
-async function observed(name: string): Promise<void> {
+async function markObserved(name: string): Promise<void> {
   const { metadata } = (await get(STATEFULSETS, name))!;
   await setStatus(STATEFULSETS, name, { observedGeneration: metadata.generation, updateRevision: 'one', replicas: 1 });
 }
-async function makePod(name: string): Promise<void> {
-  await observed(name);
+async function createPod(name: string): Promise<void> {
+  await markObserved(name);
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
   pod.spec.terminationGracePeriodSeconds = 0;
@@ -116,7 +116,7 @@ async function makePod(name: string): Promise<void> {
 }
 async function stopPod(): Promise<void> {
   await replicas(0);
-  await observed(MEMBER);
+  await markObserved(MEMBER);
   await client.delete(PODS, { namespace, name: `${MEMBER}-0` });
 }
 /** Creates the Job's pod if needed, and sets the state of its `copy` container. */
@@ -165,7 +165,7 @@ beforeAll(async () => {
   });
   for (const name of [VALIDATOR, MEMBER]) {
     await eventually(() => get(STATEFULSETS, name), `StatefulSet ${name}`, 30_000);
-    await makePod(name);
+    await createPod(name);
   }
 }, 180_000);
 afterAll(async () => {
@@ -217,7 +217,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     operator = await start();
     await replicas(1);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy).toBeUndefined();
-    await makePod(MEMBER);
+    await createPod(MEMBER);
     await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
@@ -228,7 +228,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await jobOf('dropped');
     await client.delete(QUORUMBACKUPS, { namespace, name: 'dropped' });
     await replicas(1);
-    await makePod(MEMBER);
+    await createPod(MEMBER);
     await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
@@ -240,14 +240,14 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     const progress = async (status: string, reason: string) => {
       const { status: before } = (await client.get(CONSORTIUMS, { name: consortium }))!;
       const others = (before?.conditions ?? []).filter(({ type }) => type !== 'ChainProgressing');
-      const told = {
+      const condition = {
         type: 'ChainProgressing',
         status,
         reason,
         message: '',
         lastTransitionTime: '2026-01-01T00:00:00Z',
       };
-      const conditions = [...others, told];
+      const conditions = [...others, condition];
       await client.patch(CONSORTIUMS, { name: consortium }, { status: { conditions } }, { subresource: 'status' });
     };
     await progress('False', 'ChainHalted');
@@ -258,7 +258,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     expect(await get(JOBS, job.metadata.name)).toBeUndefined();
     await progress('True', 'BlocksArrive');
     await client.delete(QUORUMBACKUPS, { namespace, name: 'halted' });
-    await makePod(MEMBER);
+    await createPod(MEMBER);
     await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 

@@ -1,6 +1,6 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { describe, expect, it } from 'vitest';
-import { copyGoesOn, harmfulCopy, refusal, stuckCopy } from './cold-copy.ts';
+import { activeStopRequest, harmfulCopy, refusal, stuckCopy } from './cold-copy.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 
 const node = (name: string, role: 'Member' | 'Validator', status: object = {}, spec: object = {}) =>
@@ -11,41 +11,45 @@ const node = (name: string, role: 'Member' | 'Validator', status: object = {}, s
   }) as unknown as QuorumNode;
 const observed = (nodes: QuorumNode[], name = 'm') =>
   ({ backup: { spec: { chainData: { nodeRef: { name } } } }, nodes, operator: {} }) as unknown as BackupObservation;
-const judge = (nodes: QuorumNode[], name = 'm') =>
+const refusalFor = (nodes: QuorumNode[], name = 'm') =>
   refusal(
     observed(nodes, name),
     nodes.find(({ metadata }) => metadata.name === name),
   );
 
 describe('the check that a node may be stopped for a cold copy', () => {
-  it.each<[string, ReturnType<typeof judge>, string | RegExp | undefined]>([
-    ['accepts a member', judge([node('m', 'Member'), node('v', 'Validator')]), undefined],
-    ['refuses a node that does not exist', judge([]), /spec\.chainData.*exist/],
+  it.each<[string, ReturnType<typeof refusalFor>, string | RegExp | undefined]>([
+    ['accepts a member', refusalFor([node('m', 'Member'), node('v', 'Validator')]), undefined],
+    ['refuses a node that does not exist', refusalFor([]), /spec\.chainData.*exist/],
     [
       'refuses a validator when a member exists',
-      judge([node('m', 'Member'), node('v', 'Validator')], 'v'),
+      refusalFor([node('m', 'Member'), node('v', 'Validator')], 'v'),
       /QuorumNode v .*nodeRef.* m\b/,
     ],
     [
       'refuses a member that was voted in as a validator',
-      judge([node('m', 'Member', { validator: true }), node('x', 'Member')]),
+      refusalFor([node('m', 'Member', { validator: true }), node('x', 'Member')]),
       'is a validator',
     ],
     [
       'accepts a validator when there is no member',
-      judge([node('v', 'Validator'), node('w', 'Validator')], 'v'),
+      refusalFor([node('v', 'Validator'), node('w', 'Validator')], 'v'),
       undefined,
     ],
-    ['refuses a suspended node', judge([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
+    ['refuses a suspended node', refusalFor([node('m', 'Member', {}, { suspend: true })]), 'suspended'],
     [
       'refuses a node that has reported no block',
-      judge([node('m', 'Member', { lastBlock: undefined })]),
+      refusalFor([node('m', 'Member', { lastBlock: undefined })]),
       /QuorumNode m .*block/,
     ],
-    ['refuses a node without an image', judge([node('m', 'Member', {}, { image: undefined })]), /QuorumNode m .*image/],
-  ])('%s', (_, found, words) => {
-    if (words === undefined) expect(found).toBeUndefined();
-    else expect(found?.message).toMatch(words);
+    [
+      'refuses a node without an image',
+      refusalFor([node('m', 'Member', {}, { image: undefined })]),
+      /QuorumNode m .*image/,
+    ],
+  ])('%s', (_, found, message) => {
+    if (message === undefined) expect(found).toBeUndefined();
+    else expect(found?.message).toMatch(message);
   });
 });
 
@@ -58,15 +62,15 @@ describe('the downtime of a node during a cold copy', () => {
     state: 'running',
     copy,
   });
-  const goesOn = (jobs: JobReading[], prepared = true) =>
-    copyGoesOn({ backup: { status: { copy: { node: 'm' } } }, jobs, prepared } as unknown as BackupObservation);
+  const stopRequest = (jobs: JobReading[], prepared = true) =>
+    activeStopRequest({ backup: { status: { copy: { node: 'm' } } }, jobs, prepared } as unknown as BackupObservation);
 
   it('lasts as long as a Job is copying', () => {
-    expect(goesOn([job('running', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
-    expect(goesOn([job('pending', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
-    expect(goesOn([job('done', '2026-01-01T00:00:00Z')])).toBeUndefined();
-    expect(goesOn([])).toBeUndefined();
-    expect(goesOn([], false)).toEqual({ node: 'm' });
+    expect(stopRequest([job('running', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
+    expect(stopRequest([job('pending', '2026-01-01T00:00:00Z')])).toEqual({ node: 'm' });
+    expect(stopRequest([job('done', '2026-01-01T00:00:00Z')])).toBeUndefined();
+    expect(stopRequest([])).toBeUndefined();
+    expect(stopRequest([], false)).toEqual({ node: 'm' });
   });
 
   it('ends after 5 minutes if the pod has not started, or after 2 if the cause is known', () => {
@@ -85,14 +89,14 @@ describe('the downtime of a node during a cold copy', () => {
     ['a validator stays stopped while blocks arrive', 'Validator', 'BlocksArrive', false],
   ])('ends early only if a halted chain needs the node: %s', (_, role, reason, needed) => {
     const halted = { type: 'ChainProgressing', status: reason === 'BlocksArrive' ? 'True' : 'False', reason };
-    const seen = {
+    const observation = {
       ...observed([node('n', role)], 'n'),
       backup: { spec: { chainData: { nodeRef: { name: 'n' } } }, status: { copy: { node: 'n' } } },
       consortium: { status: { conditions: [halted] } },
       jobs: [job('running', '2026-01-01T00:59:00Z')],
     } as unknown as BackupObservation;
-    expect(harmfulCopy(seen)?.name).toBe(needed ? 'j' : undefined);
-    expect(harmfulCopy({ ...seen, jobs: [job('done', '2026-01-01T00:59:00Z')] })).toBeUndefined();
-    expect(refusal(seen, seen.nodes[0])?.message.includes('halted') ?? false).toBe(needed);
+    expect(harmfulCopy(observation)?.name).toBe(needed ? 'j' : undefined);
+    expect(harmfulCopy({ ...observation, jobs: [job('done', '2026-01-01T00:59:00Z')] })).toBeUndefined();
+    expect(refusal(observation, observation.nodes[0])?.message.includes('halted') ?? false).toBe(needed);
   });
 });

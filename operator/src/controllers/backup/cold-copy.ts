@@ -16,18 +16,18 @@ import { type Failure, failureOf } from './status.ts';
  * node takes a minute or two. The limit is lower if the pod has a known problem, such as a missing image or no
  * capacity.
  */
-const BEGIN_SECONDS = { quiet: 300, troubled: 120 } as const;
+const START_TIMEOUT_SECONDS = { quiet: 300, troubled: 120 } as const;
 
 type Deps = Pick<ControllerDeps, 'client'>;
-type Wish = NonNullable<NonNullable<QuorumBackup['status']>['copy']>;
+type StopRequest = NonNullable<NonNullable<QuorumBackup['status']>['copy']>;
 
 /**
  * Progress of a cold copy. The stop request is stored in the status, and the QuorumNode controller acts on it under the
  * rollout lock.
  */
-export interface Turn {
+export interface ColdCopyProgress {
   /** Stop request to store in the status. If absent, the node restarts. */
-  readonly copy?: Wish | undefined;
+  readonly copy?: StopRequest | undefined;
   readonly finding?: Finding | undefined;
   /** Set once the node has stopped and its data can be read. */
   readonly ready?: ChainCopy | undefined;
@@ -38,7 +38,11 @@ export interface Turn {
  * it survives an operator restart. It is written before the node stops, read by the QuorumNode controller, and removed
  * when the copy finishes or is aborted.
  */
-export async function takeTurn(deps: Deps, observation: BackupObservation, now: Date): Promise<Turn> {
+export async function requestNodeStop(
+  deps: Deps,
+  observation: BackupObservation,
+  now: Date,
+): Promise<ColdCopyProgress> {
   const { backup } = observation;
   const { chainData } = backup.spec;
   if (chainData?.method !== 'ColdCopy') return {};
@@ -46,7 +50,7 @@ export async function takeTurn(deps: Deps, observation: BackupObservation, now: 
   const refused = refusal(observation, node);
   if (refused || !node) return { finding: refused };
   const before = backup.status?.copy;
-  const copy: Wish =
+  const copy: StopRequest =
     before?.node === node.metadata.name
       ? before
       : {
@@ -56,8 +60,8 @@ export async function takeTurn(deps: Deps, observation: BackupObservation, now: 
           block: node.status!.lastBlock!.number,
         };
   if (before === copy && (await isStopped(deps, node))) return { copy, ready: sourceOf(observation, node, copy.block) };
-  const turn = node.status?.rollout?.message;
-  const waits = turn ? ` ${turn}` : '';
+  const rolloutMessage = node.status?.rollout?.message;
+  const waits = rolloutMessage ? ` ${rolloutMessage}` : '';
   return {
     copy,
     finding: waiting(`QuorumNode ${copy.node} will be stopped so that its chain data can be copied.${waits}`),
@@ -74,19 +78,19 @@ export function refusal(observation: BackupObservation, node: QuorumNode | undef
   const { backup, nodes } = observation;
   const { name } = backup.spec.chainData!.nodeRef;
   if (!node) return waiting(`QuorumNode ${name}, named by spec.chainData, does not exist.`);
-  const member = nodes.find((other) => !isSeated(other) && !other.spec.suspend);
-  if (isSeated(node) && member) {
+  const member = nodes.find((other) => !isValidator(other) && !other.spec.suspend);
+  if (isValidator(node) && member) {
     const message = `QuorumNode ${name} is a validator. Set spec.chainData.nodeRef to ${member.metadata.name}, which is not a validator and can be stopped without delaying blocks.`;
     return { kind: 'stalled', reason: reasons.ChainCopyNotReady, message };
   }
   if (node.spec.suspend) return waiting(`QuorumNode ${name} is suspended, so the operator does not stop or start it.`);
   if (!node.status?.lastBlock) return waiting(`QuorumNode ${name} has not reported a block yet.`);
   if (!imageOf(observation, node)) return waiting(`QuorumNode ${name} has no image.`);
-  if (isNeeded(observation, node)) return waiting(`QuorumNode ${name} cannot be stopped now: ${STANDS_STILL}.`);
+  if (isNeeded(observation, node)) return waiting(`QuorumNode ${name} cannot be stopped now: ${CHAIN_HALTED}.`);
   return undefined;
 }
 
-const STANDS_STILL = 'the chain has halted and may need this node to resume';
+const CHAIN_HALTED = 'the chain has halted and may need this node to resume';
 
 /**
  * Whether the chain has halted and would resume sooner without the copy. Either other validators failed after this one
@@ -94,10 +98,10 @@ const STANDS_STILL = 'the chain has halted and may need this node to resume';
  */
 function isNeeded({ consortium }: BackupObservation, node: QuorumNode): boolean {
   const progress = getCondition(consortium?.status?.conditions, PROGRESS_CONDITION);
-  return progress?.status === 'False' && (isSeated(node) || progress.reason === haltReasons.ChainHalted);
+  return progress?.status === 'False' && (isValidator(node) || progress.reason === haltReasons.ChainHalted);
 }
 
-function isSeated({ status, spec }: QuorumNode): boolean {
+function isValidator({ status, spec }: QuorumNode): boolean {
   return status?.validator ?? spec.role === 'Validator';
 }
 
@@ -132,7 +136,7 @@ async function isStopped({ client }: Deps, { metadata }: QuorumNode): Promise<bo
 }
 
 /** Returns the existing stop request while a Job is copying, or while the namespace's Jobs cannot be read. */
-export function copyGoesOn({ backup, jobs, prepared }: BackupObservation): Wish | undefined {
+export function activeStopRequest({ backup, jobs, prepared }: BackupObservation): StopRequest | undefined {
   const copies = jobs.some(({ copy }) => copy === 'pending' || copy === 'running');
   return copies || !prepared ? backup.status?.copy : undefined;
 }
@@ -140,12 +144,12 @@ export function copyGoesOn({ backup, jobs, prepared }: BackupObservation): Wish 
 /** Finds a Job that has not started copying in time and is keeping the node down. */
 export function stuckCopy(jobs: readonly JobReading[], now: Date): JobReading | undefined {
   return jobs.find(
-    (job) => job.copy === 'pending' && now.getTime() - Date.parse(job.createdAt) > beginSeconds(job) * 1000,
+    (job) => job.copy === 'pending' && now.getTime() - Date.parse(job.createdAt) > startTimeoutSeconds(job) * 1000,
   );
 }
 
-function beginSeconds({ trouble }: JobReading): number {
-  return trouble === undefined ? BEGIN_SECONDS.quiet : BEGIN_SECONDS.troubled;
+function startTimeoutSeconds({ trouble }: JobReading): number {
+  return trouble === undefined ? START_TIMEOUT_SECONDS.quiet : START_TIMEOUT_SECONDS.troubled;
 }
 
 /** Returns the failure to record when the API server rejects the Job. */
@@ -166,7 +170,7 @@ export function harmfulCopy(observation: BackupObservation): JobReading | undefi
  * Deletes a Job that must no longer keep its node stopped, or that cannot start with outdated pod settings.
  * @returns the failure to record in the status.
  */
-export async function endCopy(
+export async function abortJob(
   { client }: Deps,
   observation: BackupObservation,
   now: Date,
@@ -181,7 +185,9 @@ export async function endCopy(
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
   }
-  const why = harmful ? STANDS_STILL : `the backup pod did not start copying within ${beginSeconds(job) / 60} minutes`;
+  const why = harmful
+    ? CHAIN_HALTED
+    : `the backup pod did not start copying within ${startTimeoutSeconds(job) / 60} minutes`;
   const what = job.outdated
     ? 'the Job could not start with the previous pod settings, and is retried with the new ones'
     : `${why}, so the node is being restarted`;

@@ -15,7 +15,7 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
 import { backupServiceAccount } from '../../domain/backup/service-account.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { AuthorityMissingError, ensureCertificate } from '../../domain/pki/certificate.ts';
+import { CaMissingError, ensureCertificate } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { followNamespace } from '../../domain/workload/follow.ts';
 import { namespaceOf, organizationOf } from '../../domain/workload/membership.ts';
@@ -25,22 +25,22 @@ import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
 import { Rejections } from '../../runtime/rejections.ts';
 import { backupConfigMap, backupJob, backupNetworkPolicy } from './build/job.ts';
-import { copyGoesOn, endCopy, jobRefused, takeTurn } from './cold-copy.ts';
+import { abortJob, activeStopRequest, jobRefused, requestNodeStop } from './cold-copy.ts';
 import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
 import { gather, instanceOf } from './gather.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
-import { asksDoors, type BackupPlan, backupTlsName, planOf } from './plan.ts';
+import { type BackupPlan, backupTlsName, needsClientCertificate, planOf } from './plan.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
-import { removeTrials, trySnapshot } from './snapshot-trial.ts';
+import { removeRestoreTests, testSnapshot } from './snapshot-trial.ts';
 import { recorded, status, verdict } from './status.ts';
 
 const CONCURRENCY = 2;
 /** Requeue delays, in seconds. Polling is needed because user-owned objects are not watched. */
-const LOOK_AGAIN = { missing: 10, running: 60, longest: 3600 } as const;
+const REQUEUE_SECONDS = { missing: 10, running: 60, longest: 3600 } as const;
 
 export function quorumBackupController(deps: ControllerDeps): Controller {
   const backups = deps.informers.of(QUORUMBACKUPS);
-  const beside = ({ metadata }: KubeObject): Key[] => backups.list(metadata.namespace).map(keyOf);
+  const inSameNamespace = ({ metadata }: KubeObject): Key[] => backups.list(metadata.namespace).map(keyOf);
   return new Controller({
     name: 'quorumbackup',
     primary: backups,
@@ -55,7 +55,7 @@ export function quorumBackupController(deps: ControllerDeps): Controller {
       })),
       ...[QUORUMNODES, TESSERANODES, HSMSIGNERS].map((type: ResourceType) => ({
         informer: deps.informers.of(type),
-        keys: beside,
+        keys: inSameNamespace,
       })),
       {
         informer: deps.informers.of(CONSORTIUMS),
@@ -66,7 +66,7 @@ export function quorumBackupController(deps: ControllerDeps): Controller {
             .map(keyOf),
       },
     ],
-    restMs: 2_000,
+    debounceMs: 2_000,
   });
 }
 
@@ -81,10 +81,10 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
 async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, rejections: Rejections): Promise<Outcome> {
   const prepared = await followNamespace(deps, found.metadata.namespace!);
   const now = deps.now();
-  const seen = await gather(deps, found, prepared);
+  const gathered = await gather(deps, found, prepared);
   if (prepared) await rejections.attempt(() => ensureServiceAccount(deps, found));
-  const ended = await rejections.attempt(() => endCopy(deps, seen, now));
-  const observation = ended ? { ...seen, jobs: seen.jobs.filter(({ name }) => name !== ended.gone) } : seen;
+  const ended = await rejections.attempt(() => abortJob(deps, gathered, now));
+  const observation = ended ? { ...gathered, jobs: gathered.jobs.filter(({ name }) => name !== ended.gone) } : gathered;
   // Record the last Job's result first: it determines when the next backup is due.
   const record = {
     ...recorded(found, observation.jobs, now),
@@ -93,7 +93,7 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   const backup: QuorumBackup = { ...found, status: { ...found.status, ...record } };
   if (!record.lastFailure && backup.status) delete (backup.status as { lastFailure?: unknown }).lastFailure;
   const problems = findings(observation);
-  let copy = copyGoesOn(observation);
+  let copy = activeStopRequest(observation);
   let awaited = prepared ? undefined : found.status?.snapshotAwaited;
   let step: Step = problems.length > 0 ? { kind: 'wait' } : decide({ backup, jobs: observation.jobs }, now);
   let handled = record.requestHandled;
@@ -101,31 +101,31 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     if (step.kind !== 'start') return;
     // Check the last prerequisite before stopping a node.
     const missing = await ensureOwnCertificate(deps, observation);
-    const turn = missing ? { finding: missing } : await takeTurn(deps, observation, now);
-    copy = turn.copy;
-    const taken = turn.finding ? {} : await awaitSnapshot(deps, observation, now);
-    const trial = taken.ready ? await trySnapshot(deps, observation, taken.ready, now) : {};
+    const coldCopy = missing ? { finding: missing } : await requestNodeStop(deps, observation, now);
+    copy = coldCopy.copy;
+    const taken = coldCopy.finding ? {} : await awaitSnapshot(deps, observation, now);
+    const restoreTest = taken.ready ? await testSnapshot(deps, observation, taken.ready, now) : {};
     awaited = taken.awaited;
-    if (trial.failure) {
-      record.lastFailure = trial.failure;
+    if (restoreTest.failure) {
+      record.lastFailure = restoreTest.failure;
       handled = step.request ?? handled;
       awaited = undefined;
     }
     // The new snapshot supersedes that of the failed backup.
-    if (trial.shown && record.lastFailure) await removeSnapshots(deps, found, [record.lastFailure.name]);
+    if (restoreTest.shown && record.lastFailure) await removeSnapshots(deps, found, [record.lastFailure.name]);
     const ready = {
       ...observation,
-      copy: turn.ready,
+      copy: coldCopy.ready,
       snapshot: taken.ready,
-      snapshotShown: trial.shown,
-      snapshotUnopened: trial.unopened,
+      snapshotSummary: restoreTest.shown,
+      snapshotUnopened: restoreTest.unopened,
     };
     const begun =
-      turn.finding ??
+      coldCopy.finding ??
       taken.finding ??
-      trial.finding ??
+      restoreTest.finding ??
       (await start(deps, ready, now, copy?.name ?? awaited).catch((error: unknown) => {
-        if (!turn.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+        if (!coldCopy.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
         const rejection = rejectionOf(error);
         if (rejection) rejections.add(rejection);
         // Restart the node if the Job cannot be created.
@@ -161,10 +161,10 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   const next = status(observation, noted, problems, step, now);
   if (prepared) {
     await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
-    await rejections.attempt(() => removeTrials(deps, found, step.kind === 'running' ? undefined : awaited));
+    await rejections.attempt(() => removeRestoreTests(deps, found, step.kind === 'running' ? undefined : awaited));
   }
   if (await rejections.report(next, verdict(noted, observation, problems, step, now))) {
-    tell(deps, found, next);
+    emitReadyEvent(deps, found, next);
     const warning = retentionEvent(found.status, next);
     if (warning) deps.events.event(found, warning);
   }
@@ -174,12 +174,12 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
 function outcome(problems: readonly Finding[], step: Step, next: string | undefined, now: Date): Outcome {
   const [first] = problems;
   if (first?.kind === 'stalled') return { kind: 'stalled', reason: first.reason, message: first.message };
-  if (first) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missing };
-  if (step.kind !== 'wait') return { kind: 'requeue', afterSeconds: LOOK_AGAIN.running };
+  if (first) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.missing };
+  if (step.kind !== 'wait') return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.running };
   const until = step.until ?? (next === undefined ? undefined : new Date(next));
   if (!until) return { kind: 'done' };
   const seconds = Math.ceil((until.getTime() - now.getTime()) / 1000);
-  return { kind: 'requeue', afterSeconds: Math.min(Math.max(seconds, 1), LOOK_AGAIN.longest) };
+  return { kind: 'requeue', afterSeconds: Math.min(Math.max(seconds, 1), REQUEUE_SECONDS.longest) };
 }
 
 /** @param given the backup's name, if already chosen */
@@ -192,8 +192,8 @@ async function start(
   const name = given ?? nextBackupName(observation, now);
   const time = now.toISOString().replace(/\.\d{3}Z$/, 'Z');
   const plan = planOf(observation, name, time);
-  await removeFormer(deps, observation);
-  return makeJob(deps, observation, plan, time);
+  await deletePreviousJobs(deps, observation);
+  return createJob(deps, observation, plan, time);
 }
 
 /** Also runs between backups, because the destination check Jobs use this ServiceAccount. */
@@ -207,7 +207,7 @@ async function ensureOwnCertificate(
   deps: ControllerDeps,
   observation: BackupObservation,
 ): Promise<Finding | undefined> {
-  if (!asksDoors(observation)) return undefined;
+  if (!needsClientCertificate(observation)) return undefined;
   const { backup, consortium } = observation;
   const frame = frameOf(backup);
   const organization = organizationOf(backup, consortium);
@@ -215,7 +215,7 @@ async function ensureOwnCertificate(
     await ensureCertificate(deps, {
       namespace: frame.namespace,
       // A dedicated Tessera namespace has no CA.
-      ...(consortium && organization ? { authorityNamespace: namespaceOf(consortium, organization) } : {}),
+      ...(consortium && organization ? { caNamespace: namespaceOf(consortium, organization) } : {}),
       secretName: backupTlsName(frame.name),
       commonName: frame.name,
       uris: [certificateUri(frame.consortium, frame.organization, 'backup', frame.name)],
@@ -224,13 +224,13 @@ async function ensureOwnCertificate(
       owner: frame.owner,
     });
   } catch (error) {
-    if (!(error instanceof AuthorityMissingError)) throw error;
+    if (!(error instanceof CaMissingError)) throw error;
     return { kind: 'waiting', reason: reasons.CertificateNotReady, message: `${error.message}.` };
   }
   return undefined;
 }
 
-async function makeJob(
+async function createJob(
   deps: ControllerDeps,
   { backup }: BackupObservation,
   plan: BackupPlan,
@@ -251,7 +251,7 @@ async function makeJob(
 }
 
 /** Deletes earlier Jobs and their ConfigMaps. They are kept for their logs until the next backup starts. */
-async function removeFormer(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
+async function deletePreviousJobs(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
   const { namespace, name } = backup.metadata;
   for (const job of jobs) {
     await deps.client.delete(
@@ -267,7 +267,7 @@ async function removeFormer(deps: ControllerDeps, { backup, jobs }: BackupObserv
   }
 }
 
-function tell(deps: ControllerDeps, before: QuorumBackup, after: QuorumBackupStatus): void {
+function emitReadyEvent(deps: ControllerDeps, before: QuorumBackup, after: QuorumBackupStatus): void {
   const ready = (status: QuorumBackupStatus | undefined) => getCondition(status?.conditions, 'Ready');
   const [was, is] = [ready(before.status), ready(after)];
   const another = before.status?.lastBackup?.name !== after.lastBackup?.name;

@@ -97,10 +97,10 @@ describe('backup scheduling', () => {
   });
 
   it('starts one backup per request, even while suspended', () => {
-    const asked = { [REQUEST_ANNOTATION]: 'r1' };
+    const requested = { [REQUEST_ANNOTATION]: 'r1' };
     const made = { lastBackup: done('2026-03-10T03:00:05Z') };
-    expect(step(backup({ suspend: true }, made, asked))).toMatchObject({ why: 'requested', request: 'r1' });
-    expect(step(backup({}, { ...made, requestHandled: 'r1' }, asked)).kind).toBe('wait');
+    expect(step(backup({ suspend: true }, made, requested))).toMatchObject({ why: 'requested', request: 'r1' });
+    expect(step(backup({}, { ...made, requestHandled: 'r1' }, requested)).kind).toBe('wait');
   });
 
   it('starts no backup while one is running or while suspended', () => {
@@ -139,8 +139,8 @@ describe('the recorded result of a backup', () => {
 
   it('holds a failure, counts repeats and keeps the last verified backup', () => {
     const before = done('2026-03-09T03:00:00Z');
-    const said = { ok: false, reason: 'RestoreFailed', message: 'one byte' } as const;
-    const record = recorded(backup({}, { lastBackup: before, lastVerified: before }), [job('failed', said)], now);
+    const result = { ok: false, reason: 'RestoreFailed', message: 'one byte' } as const;
+    const record = recorded(backup({}, { lastBackup: before, lastVerified: before }), [job('failed', result)], now);
     expect(record).toMatchObject({
       lastVerified: before,
       lastFailure: { reason: 'RestoreFailed', message: 'one byte', times: 1 },
@@ -168,8 +168,8 @@ describe('the QuorumBackup conditions', () => {
     more: Partial<BackupObservation> = {},
     missing: Parameters<typeof status>[2] = [],
   ) => {
-    const seen = observation(of, more);
-    const next = status(seen, recorded(of, seen.jobs, now), missing, decide(seen, now), now);
+    const observed = observation(of, more);
+    const next = status(observed, recorded(of, observed.jobs, now), missing, decide(observed, now), now);
     return Object.fromEntries((next.conditions ?? []).map(({ type, status: is, reason }) => [type, `${is} ${reason}`]));
   };
 
@@ -184,8 +184,8 @@ describe('the QuorumBackup conditions', () => {
   it('report a later Job whose pod cannot start', () => {
     const good = done('2026-03-10T03:00:05Z');
     const of = backup({ schedule: '0 3 * * *' }, { lastBackup: good, lastVerified: good });
-    const seen = observation(of, { jobs: [{ ...job('running'), trouble: 'container write: ImagePullBackOff' }] });
-    const next = status(seen, recorded(of, seen.jobs, now), [], decide(seen, now), now);
+    const observed = observation(of, { jobs: [{ ...job('running'), trouble: 'container write: ImagePullBackOff' }] });
+    const next = status(observed, recorded(of, observed.jobs, now), [], decide(observed, now), now);
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toContain('ImagePullBackOff');
   });
 
@@ -203,16 +203,16 @@ describe('the QuorumBackup conditions', () => {
     const state = { lastBackup: good, lastVerified: good };
     const both = (is: string) => ({ Ready: is, BackupsCurrent: is });
     const [lost, current] = [both(`False ${reasons.BackupLost}`), both(`True ${reasons.BackupCurrent}`)];
-    const seen = (newest: typeof good | undefined, after = good.name) =>
+    const observed = (newest: typeof good | undefined, after = good.name) =>
       conditions(backup({}, state), { destination: { after, found: { ...(newest ? { newest } : {}), damaged: [] } } });
-    expect(seen(good)).toMatchObject(current);
-    expect(seen(done('2026-03-10T11:59:00Z'))).toMatchObject(current);
-    expect(seen(undefined)).toMatchObject(lost);
-    expect(seen(done('2026-03-09T03:00:05Z'))).toMatchObject(lost);
+    expect(observed(good)).toMatchObject(current);
+    expect(observed(done('2026-03-10T11:59:00Z'))).toMatchObject(current);
+    expect(observed(undefined)).toMatchObject(lost);
+    expect(observed(done('2026-03-09T03:00:05Z'))).toMatchObject(lost);
     // A newer backup whose restore test failed.
-    expect(seen(done('2026-03-10T11:59:00Z', false))).toMatchObject(lost);
+    expect(observed(done('2026-03-10T11:59:00Z', false))).toMatchObject(lost);
     // A check that ran before the backup was written.
-    expect(seen(undefined, 'b-2026-03-09T03:00:05Z')).toMatchObject(current);
+    expect(observed(undefined, 'b-2026-03-09T03:00:05Z')).toMatchObject(current);
   });
 
   it('treat an untested snapshot as unverified, suggest ColdCopy and set the alert metrics', async () => {
@@ -221,8 +221,8 @@ describe('the QuorumBackup conditions', () => {
     const last = { ...done('2026-03-10T03:00:05Z', false), restoreTriedAt: '2026-03-10T03:01:00Z', untried };
     const of = backup({ schedule: '0 3 * * *' }, { lastBackup: last, lastVerified: good });
     expect(conditions(of).Ready).toBe(`False ${reasons.SnapshotNotReady}`);
-    const seen = observation(of);
-    const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
+    const observed = observation(of);
+    const next = status(observed, recorded(of, [], now), [], decide(observed, now), now);
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(
       new RegExp(`${untried}.*ColdCopy.*${good.time}`),
     );
@@ -237,9 +237,9 @@ describe('the QuorumBackup conditions', () => {
     const good = done('2026-03-10T03:00:05Z');
     const of = backup({}, { lastBackup: good, lastVerified: good });
     const metricsAfter = async (change: Partial<BackupObservation>) => {
-      const seen = observation(of, change);
+      const observed = observation(of, change);
       const registry = new Registry();
-      const next = status(seen, recorded(of, [], now), [], decide(seen, now), now);
+      const next = status(observed, recorded(of, [], now), [], decide(observed, now), now);
       backupMetrics(registry, () => [{ ...of, status: next }]);
       return registry.metrics();
     };
@@ -276,7 +276,7 @@ describe('the backup Job', () => {
     status: { address: `0x${'a'.repeat(40)}`, enode: `enode://${'b'.repeat(128)}@10.0.0.1:30303` },
   } as unknown as QuorumNode;
   const of = (spec: object) => {
-    const seen = observation(backup(spec), {
+    const observed = observation(backup(spec), {
       nodes: [node],
       sources: ['alpha-member-nodekey', 'organization-ca'].map((name) => ({
         content: 'NodeKeys',
@@ -285,8 +285,8 @@ describe('the backup Job', () => {
         manifest: secret(name),
       })),
     });
-    const plan = planOf(seen, 'nightly-1', '2026-03-10T12:00:00Z');
-    return { plan, job: backupJob(frameOf(seen.backup), plan) };
+    const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
+    return { plan, job: backupJob(frameOf(observed.backup), plan) };
   };
 
   it('is given the expected values of the keys and genesis that are in the backup', () => {
@@ -301,7 +301,7 @@ describe('the backup Job', () => {
       { name: 'gone', publicKey: 'Q', source: 'secretRef', secretName: 't-gone', current: false },
       { name: 'vaulted', publicKey: 'V', source: 'vault', current: true },
     ];
-    const seen = observation(backup(), {
+    const observed = observation(backup(), {
       consortium: { status: { genesis: { sha256: 'ab'.repeat(32) } } } as never,
       tesseras: [{ metadata: { name: 't' }, spec: { database: {}, keys: [] }, status: { keys } } as never],
       signers: [{ metadata: { name: 's' }, spec: {}, status: { accounts: [{ address: '0x1' }] } } as never],
@@ -311,7 +311,7 @@ describe('the backup Job', () => {
         ...['demo-genesis', 'demo-members', 'demo-genesis-0123456789ab'].map((name) => source('ConfigMap', name)),
       ],
     });
-    expect(expectedOf(seen)).toEqual({
+    expect(expectedOf(observed)).toEqual({
       nodeKeys: [{ secret: 'new-nodekey' }],
       tesseraKeys: [{ secret: 't-key', publicKey: 'P' }],
       genesis: [
@@ -362,12 +362,12 @@ describe('the backup Job', () => {
   });
 
   it("mounts the node's volume only in the copy container, and gives geth only the unpacked copy", () => {
-    const seen = observation(backup({ chainData: { nodeRef: { name: 'm' }, method: 'ColdCopy' } }), {
+    const observed = observation(backup({ chainData: { nodeRef: { name: 'm' }, method: 'ColdCopy' } }), {
       copy: { node: 'm', claimName: 'data-m-0', folder: 'old', block: 12, image: 'geth:1' },
     });
-    const plan = planOf(seen, 'nightly-1', '2026-03-10T12:00:00Z');
+    const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
     expect(backupConfigSchema.parse(plan.config).chain).toMatchObject({ node: 'm', block: 12 });
-    const { initContainers = [], containers } = backupJob(frameOf(seen.backup), plan).spec.template.spec;
+    const { initContainers = [], containers } = backupJob(frameOf(observed.backup), plan).spec.template.spec;
     const with_ = (volume: string) =>
       [...initContainers, ...containers]
         .filter(({ volumeMounts }) => volumeMounts!.some(({ name }) => name === volume))

@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { BackupObservation } from './observation.ts';
-import { isLaterGenesis } from './sources.ts';
+import { isTransitionGenesis } from './sources.ts';
 
 type Expected = BackupConfig['expected'];
 
@@ -50,5 +50,5 @@ function genesisDigest(
   consortium: BackupObservation['consortium'],
 ): string | undefined {
   if (name === objectNames.genesis(consortiumName)) return consortium?.status?.genesis?.sha256;
-  return isLaterGenesis(consortiumName, name) ? name.slice(name.lastIndexOf('-') + 1) : undefined;
+  return isTransitionGenesis(consortiumName, name) ? name.slice(name.lastIndexOf('-') + 1) : undefined;
 }

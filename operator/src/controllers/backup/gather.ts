@@ -10,8 +10,8 @@ import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { backupSelector } from '../../domain/backup/frame.ts';
-import { LOOK_COMPONENT } from '../../domain/backup/look-job.ts';
-import { lastSeen } from '../../domain/backup/looks.ts';
+import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/look-job.ts';
+import { lastDestinationObservation } from '../../domain/backup/looks.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
@@ -19,9 +19,9 @@ import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { podTrouble } from '../../domain/workload/pod.ts';
 import { isStuckWithOldSettings } from '../../domain/workload/stuck-job.ts';
 import { COPY_CONTAINER } from './build/job.ts';
-import { TRIAL_COMPONENT } from './build/snapshot-trial.ts';
+import { RESTORE_TEST_COMPONENT } from './build/snapshot-trial.ts';
 import type { BackupObservation, JobReading, SourceObject } from './observation.ts';
-import { isLaterGenesis, type MadeSince, type WantedObject, wantedObjects } from './sources.ts';
+import { type GeneratedObjectNames, isTransitionGenesis, type WantedObject, wantedObjects } from './sources.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
@@ -47,7 +47,7 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
   };
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: spec.consortiumRef.name });
   const read = prepared
-    ? await readObjects(deps, backup, wantedObjects({ ...members, consortium }, madeSince(deps, backup)))
+    ? await readObjects(deps, backup, wantedObjects({ ...members, consortium }, generatedObjectNames(deps, backup)))
     : { sources: [], missing: [] };
   return {
     ...members,
@@ -59,9 +59,9 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
     },
     prepared,
     sources: read.sources,
-    missing: [...read.missing, ...(prepared ? await missingPlaces(deps, backup) : [])],
+    missing: [...read.missing, ...(prepared ? await missingReferences(deps, backup) : [])],
     jobs: prepared ? await jobsOf(deps, backup) : [],
-    destination: prepared ? lastSeen(deps.informers, backup) : undefined,
+    destination: prepared ? lastDestinationObservation(deps.informers, backup) : undefined,
   };
 }
 
@@ -73,7 +73,7 @@ function isLeaving({ metadata }: KubeObject): boolean {
  * Lists Tessera key Secrets and transition geneses. Old keys are needed while payloads are encrypted to them, and each
  * genesis is needed by the nodes that use it.
  */
-function madeSince({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): MadeSince {
+function generatedObjectNames({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): GeneratedObjectNames {
   const names = (type: ResourceType, wanted: (object: KubeObject) => boolean) =>
     informers
       .of(type)
@@ -84,7 +84,7 @@ function madeSince({ informers }: GatherDeps, { spec, metadata }: QuorumBackup):
   const ours = (object: KubeObject) => object.metadata.labels?.[labels.organization] === spec.organization;
   return {
     tesseraKeys: names(SECRETS, (secret) => secret.metadata.labels?.[KEY_LABEL] !== undefined && ours(secret)),
-    genesis: names(CONFIGMAPS, ({ metadata: { name } }) => isLaterGenesis(spec.consortiumRef.name, name)),
+    genesis: names(CONFIGMAPS, ({ metadata: { name } }) => isTransitionGenesis(spec.consortiumRef.name, name)),
   };
 }
 
@@ -102,7 +102,7 @@ async function readObjects(
       backup.metadata.namespace!,
       name,
     );
-    if (found) sources.push({ content, kind, name, manifest: headOf(found, kind) });
+    if (found) sources.push({ content, kind, name, manifest: withoutData(found, kind) });
     else if (!optional)
       missing.push({
         what: 'source',
@@ -113,7 +113,7 @@ async function readObjects(
 }
 
 /** Returns the object without its data, with the fields needed to recreate it. */
-function headOf(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): SourceObject['manifest'] {
+function withoutData(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): SourceObject['manifest'] {
   const { metadata, immutable } = object;
   const type = 'type' in object ? object.type : undefined;
   const { name, namespace, labels: own, annotations } = metadata;
@@ -135,7 +135,7 @@ function headOf(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): Sourc
   };
 }
 
-async function missingPlaces(
+async function missingReferences(
   deps: GatherDeps,
   { spec, metadata }: QuorumBackup,
 ): Promise<BackupObservation['missing']> {
@@ -194,9 +194,9 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
   const { name } = backup.metadata;
   const namespace = backup.metadata.namespace!;
   const selector = Object.entries(backupSelector({ name }));
-  const mine = ({ metadata }: KubeObject) =>
+  const belongsToBackup = ({ metadata }: KubeObject) =>
     selector.every(([key, value]) => metadata.labels?.[key] === value) && !metadata.deletionTimestamp;
-  const pods = deps.informers.of(PODS).list(namespace).filter(mine);
+  const pods = deps.informers.of(PODS).list(namespace).filter(belongsToBackup);
   const jobs = [...deps.informers.of(JOBS).list(namespace)];
   // A new Job may not be cached yet. Missing it would start a second backup, or restart the node during a copy.
   const running = backup.status?.running?.name;
@@ -208,7 +208,7 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
   const owned = ({ metadata }: KubeObject) =>
     metadata.ownerReferences?.some(({ uid }) => uid === backup.metadata.uid) === true;
   return jobs
-    .filter((job) => mine(job) && owned(job))
+    .filter((job) => belongsToBackup(job) && owned(job))
     .map((job) => ({
       ...jobReading(
         job,
@@ -224,8 +224,8 @@ function jobReading(job: Job, pod: Pod | undefined): JobReading {
   const has = (type: string) => conditions.find((condition) => condition.type === type && condition.status === 'True');
   const failed = has('Failed');
   const state = has('Complete') ? 'succeeded' : failed ? 'failed' : 'running';
-  const outcome = pod && lastWords(pod);
-  const said: Outcome | undefined =
+  const outcome = pod && terminationOutcome(pod);
+  const result: Outcome | undefined =
     outcome ??
     (failed
       ? {
@@ -239,13 +239,13 @@ function jobReading(job: Job, pod: Pod | undefined): JobReading {
     uid: job.metadata.uid!,
     createdAt: job.metadata.creationTimestamp!,
     state,
-    outcome: said,
+    outcome: result,
     trouble: pod && state === 'running' ? podTrouble(pod)?.message : undefined,
-    copy: state === 'running' ? copyOf(job, pod) : undefined,
+    copy: state === 'running' ? copyState(job, pod) : undefined,
   };
 }
 
-function copyOf({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
+function copyState({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
   const containers = spec.template.spec.initContainers ?? [];
   if (!containers.some(({ name }) => name === COPY_CONTAINER)) return undefined;
   const statuses = pod?.status?.initContainerStatuses ?? [];
@@ -255,7 +255,7 @@ function copyOf({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
 }
 
 /** Reads the outcome from the containers' termination messages, or from the exit code of a killed container. */
-function lastWords(pod: Pod): Outcome | undefined {
+function terminationOutcome(pod: Pod): Outcome | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { state } of statuses) {
     const ended = state?.terminated;
@@ -283,6 +283,7 @@ function parse(message: string): Outcome {
 export function instanceOf({ metadata }: KubeObject): { namespace: string; name: string }[] {
   const instance = metadata.labels?.[labels.instance];
   const component = metadata.labels?.[labels.component];
-  if (!component || !['backup', TRIAL_COMPONENT, LOOK_COMPONENT].includes(component) || !instance) return [];
+  if (!component || !['backup', RESTORE_TEST_COMPONENT, DESTINATION_CHECK_COMPONENT].includes(component) || !instance)
+    return [];
   return [{ namespace: metadata.namespace!, name: instance }];
 }

@@ -16,13 +16,13 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
         for (const backup of backups()) {
           const found = value(backup);
           const { metadata, spec } = backup;
-          const who = {
+          const seriesLabels = {
             namespace: metadata.namespace ?? '',
             name: metadata.name,
             consortium: spec.consortiumRef.name,
             organization: spec.organization,
           };
-          if (found !== undefined) gauge.set(who, found);
+          if (found !== undefined) gauge.set(seriesLabels, found);
         }
       },
     });

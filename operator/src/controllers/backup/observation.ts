@@ -6,7 +6,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ResourceRequirements, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import type { DestinationSeen } from '../../domain/backup/looks.ts';
+import type { DestinationObservation } from '../../domain/backup/looks.ts';
 
 /** All inputs to the decisions about one QuorumBackup, as read by `gather`. */
 export interface BackupObservation {
@@ -31,10 +31,10 @@ export interface BackupObservation {
   /** Jobs of this resource, newest first. */
   readonly jobs: readonly JobReading[];
   /** Result of the last destination check. */
-  readonly destination?: DestinationSeen | undefined;
+  readonly destination?: DestinationObservation | undefined;
   readonly snapshot?: VolumeSnapshot | undefined;
   /** Result of the snapshot's restore test, as text for the backup's list of contents. */
-  readonly snapshotShown?: string | undefined;
+  readonly snapshotSummary?: string | undefined;
   /** Reason why the restore test could not open the snapshot. */
   readonly snapshotUnopened?: string | undefined;
   /** Chain data of the node that is stopped for a cold copy. */

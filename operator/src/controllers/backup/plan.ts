@@ -6,13 +6,13 @@ import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '..
 import { knownBackups } from '../../domain/backup/retention.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { databasePeers } from '../../domain/workload/database-pods.ts';
-import { type PolicyRule, podsHere } from '../../domain/workload/network-policy.ts';
+import { type PolicyRule, podsInOwnNamespace } from '../../domain/workload/network-policy.ts';
 import { expectedOf } from './expected.ts';
 import type { BackupObservation, ChainCopy } from './observation.ts';
-import { hasDoor, wants } from './sources.ts';
+import { hasGateway, includesContent } from './sources.ts';
 
-interface EmbeddedTrial {
-  readonly manager: string;
+interface EmbeddedDatabase {
+  readonly tessera: string;
   readonly image: string;
   readonly resources?: ResourceRequirements | undefined;
 }
@@ -27,7 +27,7 @@ export interface BackupPlan {
   readonly serviceAccountName?: string | undefined;
   readonly chain?: ChainCopy | undefined;
   /** Tesseras whose embedded database the restore test opens, each with the image that contains H2. */
-  readonly embedded: readonly EmbeddedTrial[];
+  readonly embedded: readonly EmbeddedDatabase[];
   /** Container resources from `spec.resources`. */
   readonly requirements?: ResourceRequirements | undefined;
 }
@@ -50,7 +50,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
   const destination = destinationOf(backup);
   const signers = signersOf(observation);
   const databases = observation.tesseras.filter(
-    ({ spec: { database } }) => !database.embedded && wants(backup, 'TesseraDatabase'),
+    ({ spec: { database } }) => !database.embedded && includesContent(backup, 'TesseraDatabase'),
   );
   const embedded = embeddedOf(observation);
   const config: BackupConfig = {
@@ -73,10 +73,10 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     resourcesFile: `${backupPaths.config}/resources.json`,
     signers,
     databases: databases.map(databaseOf),
-    embedded: embedded.map(({ metadata: { name: manager, namespace } }) => ({
-      name: manager,
-      url: `https://${manager}.${namespace}.svc:${ports.ops}`,
-      serverName: `${manager}.${namespace}.svc`,
+    embedded: embedded.map(({ metadata: { name: tessera, namespace } }) => ({
+      name: tessera,
+      url: `https://${tessera}.${namespace}.svc:${ports.ops}`,
+      serverName: `${tessera}.${namespace}.svc`,
       tls: tlsFiles,
     })),
     ...(spec.logs ? { logsDirectory: backupPaths.logs } : {}),
@@ -85,7 +85,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
           snapshot: {
             name: observation.snapshot.metadata.name,
             node: spec.chainData.nodeRef.name,
-            shown: observation.snapshotShown,
+            shown: observation.snapshotSummary,
             unopened: observation.snapshotUnopened,
           },
         }
@@ -96,7 +96,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
             directory: backupPaths.chain,
             node: observation.copy.node,
             block: observation.copy.block,
-            trialDirectory: backupPaths.trial,
+            trialDirectory: backupPaths.restoreTest,
           },
         }
       : {}),
@@ -120,7 +120,9 @@ export function planOf(observation: BackupObservation, name: string, time: strin
       ...observation.sources.map((source, index) => objectVolume(source, index)),
       ...destination.volumes,
       ...databases.flatMap(databaseVolumes),
-      ...(asksDoors(observation) ? [secretVolume('tls', backupTlsName(metadata.name), backupPaths.tls)] : []),
+      ...(needsClientCertificate(observation)
+        ? [secretVolume('tls', backupTlsName(metadata.name), backupPaths.tls)]
+        : []),
       ...(spec.logs
         ? [
             {
@@ -140,7 +142,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
             {
               port: ports.ops,
               peers: ['node', 'signer'].map((component) =>
-                podsHere({ [labels.component]: component, [labels.organization]: spec.organization }),
+                podsInOwnNamespace({ [labels.component]: component, [labels.organization]: spec.organization }),
               ),
             },
           ]
@@ -149,7 +151,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
         ? [
             {
               port: ports.ops,
-              peers: [podsHere({ [labels.component]: 'tessera', [labels.organization]: spec.organization })],
+              peers: [podsInOwnNamespace({ [labels.component]: 'tessera', [labels.organization]: spec.organization })],
             },
           ]
         : []),
@@ -163,28 +165,28 @@ export function planOf(observation: BackupObservation, name: string, time: strin
       // Without an image Tessera is not running, which the container that fetches its database reports.
       image === undefined
         ? []
-        : [{ manager: metadata.name, image, resources: resources as EmbeddedTrial['resources'] }],
+        : [{ tessera: metadata.name, image, resources: resources as EmbeddedDatabase['resources'] }],
     ),
     requirements: spec.resources as ResourceRequirements | undefined,
   };
 }
 
 /** Whether the Job calls gateways or Tessera sidecars, and so needs a client certificate. */
-export function asksDoors(observation: BackupObservation): boolean {
+export function needsClientCertificate(observation: BackupObservation): boolean {
   return signersOf(observation).length > 0 || embeddedOf(observation).length > 0;
 }
 
 /** Returns the Tesseras to back up whose database is a file on their own volume. */
 function embeddedOf({ backup, tesseras }: BackupObservation): TesseraNode[] {
-  return tesseras.filter(({ spec: { database } }) => database.embedded && wants(backup, 'TesseraDatabase'));
+  return tesseras.filter(({ spec: { database } }) => database.embedded && includesContent(backup, 'TesseraDatabase'));
 }
 
 function signersOf(observation: BackupObservation): BackupConfig['signers'] {
   const { backup, signers } = observation;
-  const [database, audit] = [wants(backup, 'SignerDatabase'), wants(backup, 'AuditLog')];
+  const [database, audit] = [includesContent(backup, 'SignerDatabase'), includesContent(backup, 'AuditLog')];
   if (!database && !audit) return [];
   return signers
-    .filter((signer) => hasDoor(signer, observation))
+    .filter((signer) => hasGateway(signer, observation))
     .map((signer) => ({
       name: signer.metadata.name,
       url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace!),

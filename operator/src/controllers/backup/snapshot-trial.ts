@@ -12,7 +12,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { podTrouble } from '../../domain/workload/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-settings.ts';
-import { snapshotTrialJob, TRIAL_COMPONENT, trialName } from './build/snapshot-trial.ts';
+import { RESTORE_TEST_COMPONENT, restoreTestName, snapshotRestoreTestJob } from './build/snapshot-trial.ts';
 import { chainClaim, sourceOf } from './cold-copy.ts';
 import type { Finding } from './decide.ts';
 import type { BackupObservation, VolumeSnapshot } from './observation.ts';
@@ -20,14 +20,14 @@ import { blockOf } from './snapshot.ts';
 import { type Failure, failureOf } from './status.ts';
 
 /** Seconds to wait for the pod's volume. Drivers that first copy the whole snapshot take minutes. */
-const BEGIN_SECONDS = 600;
+const START_TIMEOUT_SECONDS = 600;
 /** Maximum length of a reason, which must fit into the backup Job's termination message. */
-const MOST_TOLD = 300;
+const MAX_REASON_LENGTH = 300;
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
 /** Progress of a snapshot's restore test. */
-export interface SnapshotTrial {
+export interface SnapshotRestoreTest {
   /** Set while the test is running or after it failed. It keeps the backup from starting. */
   readonly finding?: Finding | undefined;
   /** Set if the snapshot failed the test. */
@@ -42,23 +42,23 @@ export interface SnapshotTrial {
  * Runs a Job in which geth opens a volume restored from the snapshot, before the backup starts. The Job remains until
  * `removeRestoreTests` deletes it.
  */
-export async function trySnapshot(
+export async function testSnapshot(
   deps: Deps,
   observation: BackupObservation,
   snapshot: VolumeSnapshot,
   now: Date,
-): Promise<SnapshotTrial> {
+): Promise<SnapshotRestoreTest> {
   const { backup, nodes } = observation;
   const { name, namespace } = snapshot.metadata;
   if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
   const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
-  const job = deps.informers.of(JOBS).get({ namespace: namespace!, name: trialName(name) });
+  const job = deps.informers.of(JOBS).get({ namespace: namespace!, name: restoreTestName(name) });
   const message = `The restore test is opening a volume restored from VolumeSnapshot ${name}.`;
   const finding: Finding = { kind: 'waiting', reason: reasons.SnapshotNotReady, message };
   if (!job) {
     const plan = await planOf(deps, observation, snapshot, node);
-    const trial = withPodSettings(snapshotTrialJob(frameOf(backup), plan), backupPodSettings(deps, backup));
-    await deps.client.create(JOBS, trial).catch((error: unknown) => {
+    const restoreTest = withPodSettings(snapshotRestoreTestJob(frameOf(backup), plan), backupPodSettings(deps, backup));
+    await deps.client.create(JOBS, restoreTest).catch((error: unknown) => {
       // The Job may have just been created and not be cached yet.
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
     });
@@ -68,7 +68,7 @@ export async function trySnapshot(
   const ended = stateOf(pod)?.terminated;
   const report = ended?.message === undefined ? undefined : parseReport(ended.message);
   if (report) {
-    const verdict = judgeSnapshot(report, node, blockOf(snapshot));
+    const verdict = evaluateSnapshot(report, node, blockOf(snapshot));
     if ('shown' in verdict) return verdict;
     const refused = {
       reason: reasons.RestoreFailed,
@@ -80,7 +80,7 @@ export async function trySnapshot(
     ? `the restore test container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`
     : stuck(job, pod, now);
   if (why === undefined) return { finding };
-  return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MOST_TOLD) };
+  return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MAX_REASON_LENGTH) };
 }
 
 async function planOf(deps: Deps, observation: BackupObservation, snapshot: VolumeSnapshot, node: QuorumNode) {
@@ -94,8 +94,9 @@ async function planOf(deps: Deps, observation: BackupObservation, snapshot: Volu
 }
 
 function podOf({ informers }: Deps, job: Job): Pod | undefined {
-  const isIts = ({ metadata }: KubeObject) => metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name;
-  return informers.of(PODS).list(job.metadata.namespace).find(isIts);
+  const belongsToJob = ({ metadata }: KubeObject) =>
+    metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name;
+  return informers.of(PODS).list(job.metadata.namespace).find(belongsToJob);
 }
 
 function stateOf(pod: Pod | undefined): ContainerStatus['state'] {
@@ -108,9 +109,9 @@ function stuck(job: Job, pod: Pod | undefined, now: Date): string | undefined {
   const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
   if (failed) return failed.message ?? 'the restore test Job failed';
   const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
-  if (stateOf(pod)?.running || age < BEGIN_SECONDS * 1000) return undefined;
+  if (stateOf(pod)?.running || age < START_TIMEOUT_SECONDS * 1000) return undefined;
   const trouble = pod && podTrouble(pod)?.message;
-  return `the restore test pod did not start within ${BEGIN_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
+  return `the restore test pod did not start within ${START_TIMEOUT_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
 }
 
 /** Matches the error of a stand-in for geth, which has no blocks. */
@@ -120,14 +121,14 @@ const STAND_IN = /stand-in/i;
  * Evaluates geth's report on a node's snapshot.
  * @param block a block that the node had before the snapshot was taken
  */
-export function judgeSnapshot(
-  { state, found, head = 0, words = 'no error message' }: DataReport,
+export function evaluateSnapshot(
+  { state, found, head = 0, words: errorMessage = 'no error message' }: DataReport,
   { spec, status }: Pick<QuorumNode, 'spec' | 'status'>,
   block: number,
 ): { readonly shown: string } | { readonly refused: string } {
   if (state !== 'read') {
-    if (STAND_IN.test(words)) return { shown: 'ChainData (VolumeSnapshot; the image is a stand-in for geth)' };
-    return { refused: `geth cannot open the chain data: ${words}` };
+    if (STAND_IN.test(errorMessage)) return { shown: 'ChainData (VolumeSnapshot; the image is a stand-in for geth)' };
+    return { refused: `geth cannot open the chain data: ${errorMessage}` };
   }
   const genesis = status?.genesisHash;
   if (genesis !== undefined && found !== genesis)
@@ -142,12 +143,12 @@ export function judgeSnapshot(
  * Deletes restore test Jobs, and with them their ephemeral volumes.
  * @param except the snapshot that is being tested
  */
-export async function removeTrials(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
+export async function removeRestoreTests(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
   const { name, namespace } = backup.metadata;
   for (const { metadata } of deps.informers.of(JOBS).list(namespace)) {
-    const isTrial =
-      metadata.labels?.[labels.component] === TRIAL_COMPONENT && metadata.labels[labels.instance] === name;
-    if (!isTrial || metadata.deletionTimestamp || (except && metadata.name === trialName(except))) continue;
+    const isRestoreTest =
+      metadata.labels?.[labels.component] === RESTORE_TEST_COMPONENT && metadata.labels[labels.instance] === name;
+    if (!isRestoreTest || metadata.deletionTimestamp || (except && metadata.name === restoreTestName(except))) continue;
     await deps.client.delete(
       JOBS,
       { namespace: namespace!, name: metadata.name },

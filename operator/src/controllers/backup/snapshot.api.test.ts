@@ -25,7 +25,7 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { getCondition } from '../../runtime/conditions.ts';
-import { trialName } from './build/snapshot-trial.ts';
+import { restoreTestName } from './build/snapshot-trial.ts';
 import { quorumBackupController } from './controller.ts';
 import { backupName } from './decide.ts';
 import type { VolumeSnapshot } from './observation.ts';
@@ -63,17 +63,17 @@ const awaited = (besides: readonly string[] = []) =>
 const jobNamed = (name: string) => eventually(() => client.get(JOBS, { namespace, name }), `Job ${name}`, 30_000);
 const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
 /** Finishes the snapshot's restore test with this termination message. */
-async function tried({ metadata: { name } }: KubeObject, report = READ): Promise<Job> {
-  const trial = await jobNamed(trialName(name));
-  await end(trial, report);
-  return trial;
+async function finishRestoreTest({ metadata: { name } }: KubeObject, report = READ): Promise<Job> {
+  const restoreTest = await jobNamed(restoreTestName(name));
+  await finishJob(restoreTest, report);
+  return restoreTest;
 }
 /** Passes the snapshot's restore test and waits for the backup Job. */
 async function jobOf(snapshot: KubeObject): Promise<Job> {
-  await tried(snapshot);
+  await finishRestoreTest(snapshot);
   return jobNamed(snapshot.metadata.name);
 }
-const ask = (request: string) =>
+const requestBackup = (request: string) =>
   client.patch(QUORUMBACKUPS, backup, { metadata: { annotations: { [REQUEST_ANNOTATION]: request } } });
 const claimOf = ({ spec }: VolumeSnapshot): string => spec.source.persistentVolumeClaimName;
 
@@ -82,14 +82,14 @@ async function succeed(job: Job, gone: readonly string[] = []): Promise<void> {
   const { name } = job.metadata;
   const time = new Date().toISOString();
   const made = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
-  await end(job, { ok: true, backup: made, kept: [{ name, verified: true }], snapshots: gone });
+  await finishJob(job, { ok: true, backup: made, kept: [{ name, verified: true }], snapshots: gone });
   await eventually(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
 }
 
 /** Stands in for the kubelet and the Job controller. */
-async function end(job: Job, words: Outcome | string): Promise<void> {
-  const ok = typeof words === 'string' || words.ok;
-  const message = typeof words === 'string' ? words : JSON.stringify(words);
+async function finishJob(job: Job, result: Outcome | string): Promise<void> {
+  const ok = typeof result === 'string' || result.ok;
+  const message = typeof result === 'string' ? result : JSON.stringify(result);
   const { name } = job.metadata;
   const { template } = job.spec;
   const time = new Date().toISOString();
@@ -142,8 +142,12 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited();
     expect(claimOf(snapshot)).toBe('data-own-0');
     await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
-    const told = async () => getCondition((await state()).conditions, 'Ready')?.message;
-    await eventually(async () => (await told())?.includes('no class for this driver'), 'the error is reported', 30_000);
+    const readyMessage = async () => getCondition((await state()).conditions, 'Ready')?.message;
+    await eventually(
+      async () => (await readyMessage())?.includes('no class for this driver'),
+      'the error is reported',
+      30_000,
+    );
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
   });
 
@@ -185,7 +189,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
 
   it('is deleted only when retention deletes its backup', async () => {
     const [oldest, second] = await names();
-    await ask('one');
+    await requestBackup('one');
     const snapshot = await awaited([oldest!, second!]);
     await setSnapshot(client, snapshot, { readyToUse: true });
     await succeed(await jobOf(snapshot), [oldest!]);
@@ -195,11 +199,11 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
 
   it('is restore-tested on an ephemeral volume before its backup starts', async () => {
     const before = await names();
-    await ask('opened');
+    await requestBackup('opened');
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
-    const trial = await tried(snapshot);
-    const [volume] = trial.spec.template.spec.volumes!;
+    const restoreTest = await finishRestoreTest(snapshot);
+    const [volume] = restoreTest.spec.template.spec.volumes!;
     const { dataSource } = volume!.ephemeral!.volumeClaimTemplate!.spec;
     expect(dataSource).toMatchObject({ kind: 'VolumeSnapshot', name: snapshot.metadata.name });
     const job = await jobNamed(snapshot.metadata.name);
@@ -209,7 +213,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
       node: 'own',
       shown: 'ChainData (VolumeSnapshot, opened at block 1000)',
     });
-    const { name } = trial.metadata;
+    const { name } = restoreTest.metadata;
     await eventually(
       async () => !(await client.get(JOBS, { namespace, name })),
       'the restore test Job is deleted',
@@ -220,11 +224,11 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
 
   it('is backed up with the reason recorded when its restore test cannot run', async () => {
     const before = await names();
-    await ask('unopened');
+    await requestBackup('unopened');
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
     // The container exits without a termination message.
-    await tried(snapshot, '');
+    await finishRestoreTest(snapshot, '');
     const job = await jobNamed(snapshot.metadata.name);
     const configuration = await client.get(CONFIGMAPS, { namespace, name: snapshot.metadata.name });
     expect(JSON.parse(configuration!.data!['config.json']!).snapshot).toMatchObject({
@@ -236,10 +240,10 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
 
   it('fails the backup and is deleted at once when geth cannot open it', async () => {
     const before = await names();
-    await ask('damaged');
+    await requestBackup('damaged');
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
-    const { name } = (await tried(snapshot, 'state=unreadable\nwords=Fatal: corrupted\n')).metadata;
+    const { name } = (await finishRestoreTest(snapshot, 'state=unreadable\nwords=Fatal: corrupted\n')).metadata;
     const failure = await eventually(async () => (await state()).lastFailure, 'the failure is recorded', 30_000);
     expect(failure).toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining('Fatal: corrupted') });
     await eventually(
@@ -253,16 +257,16 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
 
   it('is kept after a failed backup until a newer snapshot exists', async () => {
     const before = await names();
-    await ask('two');
+    await requestBackup('two');
     const failed = await awaited(before);
     await setSnapshot(client, failed, { readyToUse: true });
-    await end(await jobOf(failed), { ok: false, reason: 'RestoreFailed', message: 'one byte' });
+    await finishJob(await jobOf(failed), { ok: false, reason: 'RestoreFailed', message: 'one byte' });
     await eventually(
       async () => (await state()).lastFailure?.name === failed.metadata.name,
       'the failure is recorded',
       30_000,
     );
-    await ask('three');
+    await requestBackup('three');
     const newer = await awaited([...before, failed.metadata.name]);
     expect(await names()).toContain(failed.metadata.name);
     await setSnapshot(client, newer, { readyToUse: true });

@@ -26,7 +26,7 @@ const BLOCK_ANNOTATION = `${GROUP}/block`;
 type Deps = Pick<ControllerDeps, 'client'>;
 
 /** Progress of the snapshot for the next backup. */
-export interface SnapshotTurn {
+export interface SnapshotProgress {
   /**
    * Snapshot name for the status. It is recorded before the snapshot is created, so no other snapshot can be mistaken
    * for it.
@@ -56,7 +56,7 @@ const madeFor = ({ metadata }: QuorumBackup) => `${metadata.uid}/${metadata.gene
  * Creates the snapshot for the next backup, named after that backup, and returns it once it is ready. The node keeps
  * running: a snapshot is crash-consistent, and geth can start from that state.
  */
-export async function awaitSnapshot(deps: Deps, observation: BackupObservation, now: Date): Promise<SnapshotTurn> {
+export async function awaitSnapshot(deps: Deps, observation: BackupObservation, now: Date): Promise<SnapshotProgress> {
   const { backup, nodes } = observation;
   const { chainData } = backup.spec;
   if (chainData?.method !== 'VolumeSnapshot') return {};
@@ -134,8 +134,8 @@ export function unneededSnapshots(
 ): string[] {
   const { backup, jobs } = observation;
   const unused = unusedSnapshot(observation);
-  const told = lastBackup?.name === backup.status?.lastBackup?.name ? undefined : lastBackup?.name;
-  const outcome = jobs.find(({ name }) => name === told)?.outcome;
+  const newBackup = lastBackup?.name === backup.status?.lastBackup?.name ? undefined : lastBackup?.name;
+  const outcome = jobs.find(({ name }) => name === newBackup)?.outcome;
   return [
     ...(unused === undefined || unused === awaited ? [] : [unused]),
     ...(outcome?.ok ? (outcome.snapshots ?? []) : []),

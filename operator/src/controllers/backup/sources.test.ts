@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { podsIn } from '../../domain/workload/network-policy.ts';
 import type { BackupObservation } from './observation.ts';
 import { planOf } from './plan.ts';
-import { isLaterGenesis, wantedObjects } from './sources.ts';
+import { isTransitionGenesis, wantedObjects } from './sources.ts';
 
 const tessera = (database: object) =>
   ({
@@ -13,7 +13,7 @@ const tessera = (database: object) =>
     metadata: { name: 't', namespace: 'demo-alpha' },
     spec: { keys: [{ name: 'main', secretRef: { name: 't-key' } }], database },
   }) as unknown as TesseraNode;
-const seen = (database: object = { embedded: {} }): BackupObservation =>
+const observation = (database: object = { embedded: {} }): BackupObservation =>
   ({
     backup: {
       metadata: { name: 'b', namespace: 'demo-alpha' },
@@ -37,7 +37,7 @@ const seen = (database: object = { embedded: {} }): BackupObservation =>
 describe('the sources of a backup', () => {
   it('include rotated Tessera keys once each, and the genesis of every transition', () => {
     const since = { tesseraKeys: ['t-key', 't-key-g2'], genesis: ['demo-genesis-0123456789ab'] };
-    const names = wantedObjects(seen(), since).map(({ content, name }) => `${content} ${name}`);
+    const names = wantedObjects(observation(), since).map(({ content, name }) => `${content} ${name}`);
     expect(names).toEqual([
       'Genesis demo-genesis',
       'Genesis demo-members',
@@ -61,7 +61,7 @@ describe('the sources of a backup', () => {
   ])('are required only if they can exist in %s', (_, namespace, spec, missed) => {
     const organizations = [{ name: 'alpha', hosted: true, transactionManagers: 'Namespace' }];
     const consortium = { metadata: { name: 'demo' }, spec: { organizations, ...spec } } as unknown as Consortium;
-    const { backup, ...rest } = seen();
+    const { backup, ...rest } = observation();
     const there = { ...backup, metadata: { ...backup.metadata, namespace } };
     const wanted = wantedObjects({ ...rest, backup: there, consortium }, { tesseraKeys: [], genesis: [] });
     expect(wanted.filter(({ optional }) => !optional).map(({ name }) => name)).toEqual(missed);
@@ -73,12 +73,12 @@ describe('the sources of a backup', () => {
     ['demo-genesis-of-mine', false],
     ['demo-two-genesis-0123456789ab', false],
   ])("identify a transition's genesis by its name: %s", (name, is) => {
-    expect(isLaterGenesis('demo', name)).toBe(is);
+    expect(isTransitionGenesis('demo', name)).toBe(is);
   });
 
   it('include a CloudNativePG database, accessed with its own Secrets but not its CA key', () => {
     const plan = planOf(
-      seen({ clusterRef: { name: 'pg', database: 'app', user: 'app' } }),
+      observation({ clusterRef: { name: 'pg', database: 'app', user: 'app' } }),
       'b-1',
       '2026-01-01T00:00:00Z',
     );
@@ -100,7 +100,7 @@ describe('the sources of a backup', () => {
     expect(JSON.stringify(plan.egress)).toContain('"cnpg.io/cluster":"pg"');
     const certificate = { secretRef: { name: 'pg-user' } };
     const mutual = planOf(
-      seen({ clusterRef: { name: 'pg', database: 'app', user: 'app', certificate } }),
+      observation({ clusterRef: { name: 'pg', database: 'app', user: 'app', certificate } }),
       'b-1',
       'now',
     );
@@ -109,7 +109,7 @@ describe('the sources of a backup', () => {
 
   it('include a Postgres host, with egress narrowed to the declared pod labels', () => {
     const postgres = { host: 'db.data.svc', port: 6432, name: 'd', user: 'u', certificate: {} };
-    const egress = (database: object) => planOf(seen({ postgres: database }), 'b-1', 'now').egress;
+    const egress = (database: object) => planOf(observation({ postgres: database }), 'b-1', 'now').egress;
     expect(egress(postgres)).toEqual([{ port: 6432, peers: [podsIn('data')] }]);
     const podLabels = { app: 'postgres' };
     expect(egress({ ...postgres, podLabels })).toEqual([{ port: 6432, peers: [podsIn('data', podLabels)] }]);

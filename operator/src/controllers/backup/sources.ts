@@ -16,12 +16,12 @@ export interface WantedObject {
   readonly optional?: boolean;
 }
 
-export function wants({ spec }: BackupObservation['backup'], content: BackupContent): boolean {
+export function includesContent({ spec }: BackupObservation['backup'], content: BackupContent): boolean {
   return spec.contents?.includes(content) ?? true;
 }
 
 /** Names of objects created by key rotation and transitions, which are not in any spec. */
-export interface MadeSince {
+export interface GeneratedObjectNames {
   /** Key Secrets of this organization's TesseraNodes. */
   readonly tesseraKeys: readonly string[];
   /** Genesis ConfigMaps created by transitions. */
@@ -29,32 +29,32 @@ export interface MadeSince {
 }
 
 /** Whether the name has the form `<consortium>-genesis-<digest>`. */
-export function isLaterGenesis(consortium: string, name: string): boolean {
+export function isTransitionGenesis(consortium: string, name: string): boolean {
   const before = `${objectNames.genesis(consortium)}-`;
   return name.startsWith(before) && /^[0-9a-f]{12}$/.test(name.slice(before.length));
 }
 
 /** Lists the Secrets and ConfigMaps to back up. The Job mounts these and can read no others. */
-export function wantedObjects(members: Members, since: MadeSince): WantedObject[] {
+export function wantedObjects(members: Members, generated: GeneratedObjectNames): WantedObject[] {
   const { backup, nodes, leaving = [], tesseras, signers } = members;
   const consortium = backup.spec.consortiumRef.name;
-  const absent = neverThere(members);
+  const absent = expectedAbsent(members);
   const all: WantedObject[] = [
     { content: 'Genesis', kind: 'ConfigMap', name: objectNames.genesis(consortium), optional: absent.genesis },
     { content: 'Genesis', kind: 'ConfigMap', name: objectNames.members(consortium), optional: true },
-    { content: 'Authority', kind: 'Secret', name: objectNames.organizationCa, optional: absent.authority },
+    { content: 'Authority', kind: 'Secret', name: objectNames.organizationCa, optional: absent.ca },
     ...nodes.map(nodeKey),
     // The key of a validator that was just voted out may already be deleted.
     ...leaving.map((node): WantedObject => ({ ...nodeKey(node), optional: true })),
     ...tesseras.flatMap(tesseraSecrets),
-    ...since.tesseraKeys.map((name): WantedObject => ({ content: 'TesseraKeys', kind: 'Secret', name })),
-    ...since.genesis.map((name): WantedObject => ({ content: 'Genesis', kind: 'ConfigMap', name })),
+    ...generated.tesseraKeys.map((name): WantedObject => ({ content: 'TesseraKeys', kind: 'Secret', name })),
+    ...generated.genesis.map((name): WantedObject => ({ content: 'Genesis', kind: 'ConfigMap', name })),
     ...signers.flatMap(signerSecrets),
   ];
   const seen = new Set<string>();
   return all.filter(({ content, kind, name }) => {
     const id = `${kind}/${name}`;
-    if (!wants(backup, content) || seen.has(id)) return false;
+    if (!includesContent(backup, content) || seen.has(id)) return false;
     seen.add(id);
     return true;
   });
@@ -64,11 +64,11 @@ export function wantedObjects(members: Members, since: MadeSince): WantedObject[
  * Determines which objects are not expected to exist. A dedicated Tessera namespace has no genesis or CA, and an
  * external issuer keeps its own CA key. Contents listed in `spec.contents` are always required.
  */
-function neverThere({ backup, consortium }: Members): { genesis: boolean; authority: boolean } {
-  if (backup.spec.contents) return { genesis: false, authority: false };
-  const managers = tesseraNamespaceOf(consortium, organizationOf(backup, consortium));
-  const genesis = backup.metadata.namespace === managers;
-  return { genesis, authority: genesis || consortium?.spec.issuerRef !== undefined };
+function expectedAbsent({ backup, consortium }: Members): { genesis: boolean; ca: boolean } {
+  if (backup.spec.contents) return { genesis: false, ca: false };
+  const tesseraNamespace = tesseraNamespaceOf(consortium, organizationOf(backup, consortium));
+  const genesis = backup.metadata.namespace === tesseraNamespace;
+  return { genesis, ca: genesis || consortium?.spec.issuerRef !== undefined };
 }
 
 function nodeKey({ metadata }: QuorumNode): WantedObject {
@@ -109,7 +109,7 @@ function signerSecrets({ metadata, spec }: HsmSigner): WantedObject[] {
 }
 
 /** Whether any gateway serves the signer. Until then, the signer has no data to back up. */
-export function hasDoor(signer: HsmSigner, { nodes }: Pick<Members, 'nodes'>): boolean {
+export function hasGateway(signer: HsmSigner, { nodes }: Pick<Members, 'nodes'>): boolean {
   return (
     signer.spec.placement === 'Deployment' || nodes.some((node) => node.spec.signerRef?.name === signer.metadata.name)
   );

@@ -7,7 +7,7 @@ import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 
-type Record = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
+type BackupRecord = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
 export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
 
 /** Builds the status entry for a failure, counting the failures since the last successful backup. */
@@ -23,7 +23,7 @@ export function failureOf(
 }
 
 /** Merges the result of the newest finished Job into the recorded status. Each Job is recorded once. */
-export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now: Date): Record {
+export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now: Date): BackupRecord {
   const { conditions: _, observedGeneration: __, ...before } = backup.status ?? {};
   const done = jobs.find(({ state }) => state !== 'running');
   if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
@@ -46,14 +46,14 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
       ...(retentionFailure === undefined ? {} : { retentionFailure }),
     };
   }
-  const said =
+  const failure =
     outcome && !outcome.ok
       ? outcome
       : {
           reason: reasons.BackupFailed,
           message: 'the backup pod exited without a termination message. See the logs of the Job',
         };
-  return { ...rest, lastFailure: failureOf(backup, done.name, said, now) };
+  return { ...rest, lastFailure: failureOf(backup, done.name, failure, now) };
 }
 
 /** Advice for when the storage driver cannot restore a snapshot. */
@@ -63,14 +63,14 @@ const AFTER_UNOPENED =
 const AFTER_LOSS =
   'Check who has write access to the destination, and request a new backup with kubectl quorum backup.';
 
-function safe({ lastVerified }: Record, loss: string | undefined): string {
+function lastVerifiedSentence({ lastVerified }: BackupRecord, loss: string | undefined): string {
   if (loss !== undefined) return ` ${loss}`;
   return lastVerified ? ` The last verified backup is from ${lastVerified.time}.` : ' There is no verified backup.';
 }
 
 /** Computes the kstatus verdict of a QuorumBackup. */
 export function verdict(
-  record: Record,
+  record: BackupRecord,
   observation: BackupObservation,
   found: readonly Finding[],
   step: Step,
@@ -87,10 +87,11 @@ export function verdict(
       ? ` The pod of Job ${step.job.name} cannot start: ${step.job.trouble}.`
       : '';
   if (lastFailure) {
-    const message = `Backup ${lastFailure.name} failed: ${lastFailure.message}.${safe(record, loss)}`.replace(
-      '..',
-      '.',
-    );
+    const message =
+      `Backup ${lastFailure.name} failed: ${lastFailure.message}.${lastVerifiedSentence(record, loss)}`.replace(
+        '..',
+        '.',
+      );
     return { kind: 'failing', reason: lastFailure.reason, message: message + trouble };
   }
   if (!lastBackup) {
@@ -114,11 +115,11 @@ export function verdict(
       : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` };
   }
   if (lastBackup.untried) {
-    const message = `Backup ${lastBackup.name} is not fully verified. The restore test could not open ${lastBackup.untried}. ${AFTER_UNOPENED}${safe(record, loss)}`;
+    const message = `Backup ${lastBackup.name} is not fully verified. The restore test could not open ${lastBackup.untried}. ${AFTER_UNOPENED}${lastVerifiedSentence(record, loss)}`;
     return { kind: 'failing', reason: reasons.SnapshotNotReady, message };
   }
   if (loss !== undefined) return { kind: 'failing', reason: reasons.BackupLost, message: `${loss} ${AFTER_LOSS}` };
-  const good = goodOne(record, backup);
+  const good = lastGoodBackup(record, backup);
   if (!good || tooOld(backup, good.time, now)) {
     const message = good
       ? `The last ${backup.spec.restoreTest ? 'verified ' : ''}backup is from ${good.time}, which is older than the schedule allows${backup.spec.suspend ? ' (suspended)' : ''}.`
@@ -135,7 +136,7 @@ export function verdict(
   };
 }
 
-function goodOne(record: Record, { spec }: QuorumBackup): Record['lastBackup'] {
+function lastGoodBackup(record: BackupRecord, { spec }: QuorumBackup): BackupRecord['lastBackup'] {
   return spec.restoreTest ? record.lastVerified : record.lastBackup;
 }
 
@@ -143,8 +144,8 @@ function goodOne(record: Record, { spec }: QuorumBackup): Record['lastBackup'] {
  * Returns a message if the last good backup was not found at its destination. A check that ran before the last backup
  * is ignored.
  */
-function lossOf(record: Record, { backup, destination }: BackupObservation): string | undefined {
-  const good = goodOne(record, backup);
+function lossOf(record: BackupRecord, { backup, destination }: BackupObservation): string | undefined {
+  const good = lastGoodBackup(record, backup);
   const last = record.lastBackup?.name;
   if (!good || !destination || destination.after !== last) return undefined;
   const { newest, damaged } = destination.found;
@@ -163,7 +164,7 @@ function tooOld(backup: QuorumBackup, time: string, now: Date): boolean {
   return before !== undefined && before.getTime() > created && Date.parse(time) < before.getTime();
 }
 
-function reasonOf(good: Record['lastBackup'], trouble: { lost: boolean; old: boolean }): Reason {
+function reasonOf(good: BackupRecord['lastBackup'], trouble: { lost: boolean; old: boolean }): Reason {
   if (!good) return reasons.BackupPending;
   if (trouble.lost) return reasons.BackupLost;
   if (trouble.old) return reasons.BackupTooOld;
@@ -172,7 +173,7 @@ function reasonOf(good: Record['lastBackup'], trouble: { lost: boolean; old: boo
 
 export function status(
   observation: BackupObservation,
-  record: Record,
+  record: BackupRecord,
   found: readonly Finding[],
   step: Step,
   now: Date,
@@ -180,7 +181,7 @@ export function status(
   const { backup } = observation;
   const generation = backup.metadata.generation ?? 0;
   const result = verdict(record, observation, found, step, now);
-  const good = goodOne(record, backup);
+  const good = lastGoodBackup(record, backup);
   const stale =
     good !== undefined &&
     found.every(({ reason }) => reason !== reasons.ScheduleInvalid) &&

@@ -56,16 +56,16 @@ const report = () => admin.get(CHECKLISTREPORTS, { name });
  * Runs one checklist round. Fakes `observedGeneration`, because the Consortium controller waits for nodes that never
  * start here.
  */
-async function look(with_ = checklist): Promise<void> {
+async function runRound(with_ = checklist): Promise<void> {
   const consortium = (await live())!;
   consortium.status = { ...consortium.status, observedGeneration: consortium.metadata.generation! };
-  await with_.look(consortium);
+  await with_.reconcile(consortium);
 }
 
 const verdictOf = async (id: string) => (await report())?.controls.find((one) => one.id === id)?.scopes[0]?.verdict;
 
 it('writes a report of all controls, owned by the Consortium, and fails those without evidence', async () => {
-  await look();
+  await runRound();
   const found = (await report())!;
   expect(found.controls).toHaveLength(55);
   expect(found.metadata.ownerReferences).toMatchObject([{ kind: 'Consortium', name }]);
@@ -82,7 +82,7 @@ it('writes a report of all controls, owned by the Consortium, and fails those wi
 });
 
 it("leaves the report alone while a new leader's caches fill, but not indefinitely", async () => {
-  await look();
+  await runRound();
   const time = (await report())!.metadata.resourceVersion;
   const { deps } = operator;
   let now = deps.now();
@@ -95,10 +95,10 @@ it("leaves the report alone while a new leader's caches fill, but not indefinite
     },
   });
   const fresh = new Checklist({ ...deps, client: quiet(deps.client), informers, now: () => now });
-  await look(fresh);
+  await runRound(fresh);
   expect((await report())!.metadata.resourceVersion).toBe(time);
   now = new Date(now.getTime() + 700_000);
-  await look(fresh);
+  await runRound(fresh);
   expect((await report())!.metadata.resourceVersion).not.toBe(time);
 });
 
@@ -106,9 +106,9 @@ it('writes nothing while no verdict changes, even after an operator restart', as
   const restarted = new Checklist({ ...operator.deps, client: quiet(operator.deps.client) });
   const written = async () => {
     const before = await countWrites(operator.deps.client);
-    await look();
-    await look();
-    await look(restarted);
+    await runRound();
+    await runRound();
+    await runRound(restarted);
     return (await countWrites(operator.deps.client)) - before;
   };
   // On a busy host, the other controllers may still be writing.
@@ -126,24 +126,24 @@ it('shows a changed verdict in the report, events and metrics, and reverts it', 
   const names = ['joining', 'governance', 'intellectualProperty', 'liability', 'memberships', 'activities'];
   const documents = Object.fromEntries(names.map((one) => [one, document]));
   await admin.patch(CONSORTIUMS, { name }, { spec: { documents } });
-  await look();
+  await runRound();
   expect(await verdictOf('consortium.documents')).toBe('Attested');
   const metrics = await operator.deps.client.metrics.registry.metrics();
   expect(metrics).toContain(
     `quorum_control_verdict{consortium="${name}",control="consortium.documents",scope="Document/joining",verdict="Attested"} 1`,
   );
   await admin.patch(CONSORTIUMS, { name }, { spec: { documents: { joining: { expires: '2026-01-02' } } } });
-  await look();
+  await runRound();
   expect(await verdictOf('consortium.documents')).toBe('Fail');
   await operator.deps.events.flush();
   const events = (await admin.list(EVENTS, { namespace: 'default' })).items.filter(
     ({ regarding }) => regarding?.name === name,
   );
-  const turned = events.filter(
+  const changes = events.filter(
     ({ note, reason }) => note!.startsWith('consortium.documents') && /^Control/.test(reason!),
   );
-  const told = turned.map(({ reason, note }) => `${reason} ${note!.split(':')[0]}`);
-  expect(told.sort()).toEqual([
+  const summaries = changes.map(({ reason, note }) => `${reason} ${note!.split(':')[0]}`);
+  expect(summaries.sort()).toEqual([
     'ControlFailed consortium.documents for document joining',
     ...names.toSorted().map((one) => `ControlPassed consortium.documents for document ${one}`),
   ]);
@@ -151,10 +151,10 @@ it('shows a changed verdict in the report, events and metrics, and reverts it', 
 
 it('rewrites a report that was changed or deleted', async () => {
   await admin.patch(CHECKLISTREPORTS, { name }, { controls: [] });
-  await look();
+  await runRound();
   expect((await report())!.controls).toHaveLength(55);
   await admin.delete(CHECKLISTREPORTS, { name });
-  await look();
+  await runRound();
   expect((await report())!.controls).toHaveLength(55);
 });
 

@@ -1,6 +1,6 @@
 import type { ScopeKind, VerdictName } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Reading } from '../../domain/backup/looks.ts';
-import type { Seen, SubjectOf } from './observations.ts';
+import type { Observations, SubjectOf } from './observations.ts';
 import type { Requirement } from './relaxed.ts';
 
 /** The result of one control for one object. */
@@ -33,18 +33,20 @@ export interface Control {
   /** Age at which an observation expires. 0 for controls that depend only on declarations and dates. */
   readonly maxAgeSeconds: number;
   /** The control passes only while the cluster enforces NetworkPolicies. */
-  readonly restsOnPolicies?: true;
+  readonly dependsOnPolicies?: true;
   /** One function per kind of object. A function returns undefined if the control does not apply to the object. */
-  readonly verify: { readonly [Kind in ScopeKind]?: (subject: SubjectOf[Kind], seen: Seen) => Verdict | undefined };
+  readonly verify: {
+    readonly [Kind in ScopeKind]?: (subject: SubjectOf[Kind], observed: Observations) => Verdict | undefined;
+  };
 }
 
 /**
  * Maximum ages of observations, in seconds. Cheap observations repeat every 20 s, so one may fail without changing a
  * verdict.
  */
-export const AGE = {
+export const MAX_AGE = {
   /** Responses from gateways and the API server. */
-  look: 60,
+  observation: 60,
   /**
    * Ingress probes, repeated every ten minutes and whenever a policy changes. The margin covers a large network, which
    * needs one Job per 133 nodes, run in sequence.
@@ -109,7 +111,7 @@ function oldest(times: readonly Date[]): Date | undefined {
  * Applies the control's age limit. A Pass whose observation is missing or too old becomes a Fail. So does a
  * NotApplicable that was derived from an expired observation.
  */
-export function settled({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdict: Verdict, now: Date): Verdict {
+export function withAgeLimit({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdict: Verdict, now: Date): Verdict {
   if (maxAgeSeconds === 0 || verdict.verdict === 'Fail' || verdict.verdict === 'Attested') return verdict;
   if (verdict.verdict === 'NotApplicable' && verdict.observedAt === undefined) return verdict;
   const { observedAt, evidence } = verdict;

@@ -82,9 +82,9 @@ function largeNetwork() {
     } as never);
     return {
       registry,
-      look: () => {
+      reconcile: () => {
         cluster.now += 20_000;
-        return checklist.look(consortium);
+        return checklist.reconcile(consortium);
       },
     };
   };
@@ -94,11 +94,11 @@ function largeNetwork() {
 it('reports an event and a metric for one changed node among hundreds, even after an operator restart', async () => {
   const { cluster, operator } = largeNetwork();
   const first = operator();
-  await first.look();
+  await first.reconcile();
   const scopes = () => cluster.stored!.controls.find(({ id }) => id === 'host.hids')!.scopes;
   expect(scopes().map(({ name, verdict }) => `${name} ${verdict}`)).toEqual([`${SIZE} of them Pass`]);
   cluster.blind = 7;
-  await first.look();
+  await first.reconcile();
   expect(cluster.events).toEqual(['ControlFailed node-7 host.hids']);
   expect(scopes()).toHaveLength(2);
   const series = (verdict: string) =>
@@ -106,7 +106,7 @@ it('reports an event and a metric for one changed node among hundreds, even afte
   expect(await first.registry.metrics()).toContain(series('Fail'));
 
   cluster.blind = 8;
-  await operator().look();
+  await operator().reconcile();
   expect(cluster.events.slice(1).sort()).toEqual(['ControlFailed node-8 host.hids', 'ControlPassed node-7 host.hids']);
 });
 
@@ -116,23 +116,23 @@ it.each<[string, (pods: KubeObject[]) => void]>([
   ['is replaced', ([first]) => Object.assign(first!.metadata, { uid: 'another' })],
 ])('ignores a failure while a pod %s during the round, but reports one that persists', async (_, happens) => {
   const { cluster, operator } = largeNetwork();
-  const { look } = operator();
-  await look();
+  const { reconcile } = operator();
+  await reconcile();
   const sound = structuredClone(cluster.pods);
   cluster.meanwhile = () => {
     cluster.meanwhile = undefined;
     cluster.blind = 0;
     happens(cluster.pods);
   };
-  await look();
+  await reconcile();
   expect(cluster.events).toEqual([]);
   cluster.pods.splice(0, SIZE, ...sound);
-  await look();
+  await reconcile();
   expect(cluster.events).toEqual(['ControlFailed node-0 host.hids']);
 });
 
 it('reconciles a consortium when one of its QuorumBackups changes', async () => {
-  const looked: string[] = [];
+  const reconciled: string[] = [];
   const handlers = new Map<ResourceType, (event: object) => void>();
   const informers = {
     of: (type: ResourceType) => ({
@@ -141,7 +141,7 @@ it('reconciles a consortium when one of its QuorumBackups changes', async () => 
         handlers.set(type, handler);
         return () => undefined;
       },
-      get: ({ name }: Key) => void looked.push(name),
+      get: ({ name }: Key) => void reconciled.push(name),
     }),
   };
   const log = pino({ level: 'silent' });
@@ -153,7 +153,7 @@ it('reconciles a consortium when one of its QuorumBackups changes', async () => 
     type: 'updated',
     object: { metadata: { name: 'nightly' }, spec: { consortiumRef: { name: 'demo' } } },
   });
-  await expect.poll(() => looked).toContain('demo');
+  await expect.poll(() => reconciled).toContain('demo');
   stop.abort();
   await running;
 });

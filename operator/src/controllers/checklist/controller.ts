@@ -24,30 +24,45 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { organizationNamespace } from '../../domain/directory/claims.ts';
-import type { DoorTarget } from '../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
-import { AGE } from './control.ts';
+import { MAX_AGE } from './control.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import { eventsOf } from './events.ts';
 import { checklistMetrics } from './metrics.ts';
-import type { ManagerPodSeen, NodeSeen, PodSeen, Seen, TesseraSeen } from './observations.ts';
+import type {
+  NodeObservation,
+  Observations,
+  PodObservation,
+  TesseraObservation,
+  TesseraPodObservation,
+} from './observations.ts';
 import { Enforcement } from './observe/enforcement.ts';
 import { observe } from './observe/gather.ts';
-import { Outsider } from './observe/outsider.ts';
-import { podsAgain } from './observe/pods-again.ts';
-import { Reaches } from './observe/reaches.ts';
+import { IngressProbe } from './observe/outsider.ts';
+import { refreshPods } from './observe/pods-again.ts';
+import { ProbeResults } from './observe/reaches.ts';
 import { Readings } from './observe/readings.ts';
 import { ChecklistRejections } from './rejections.ts';
-import { HEARTBEAT_SECONDS, reportOf, saysTheSame, statusOf, storable, turnsOf, whole, withPending } from './report.ts';
+import {
+  expandMergedRows,
+  HEARTBEAT_SECONDS,
+  hasSameVerdicts,
+  reportOf,
+  statusOf,
+  storable,
+  verdictChanges,
+  withPending,
+} from './report.ts';
 import { withChecklist } from './status.ts';
 
 /** Requeue delay of a consortium. */
-const EVERY_SECONDS = 20;
+const INTERVAL_SECONDS = 20;
 /** Requeue delay while an ingress probe is running, so that its result is reported promptly. */
-const SOON_SECONDS = 5;
+const PROBING_INTERVAL_SECONDS = 5;
 /** Minimum time between rounds that are triggered by pod changes. */
-const REST_MS = 5_000;
+const MIN_INTERVAL_MS = 5_000;
 
 const TYPES: Readonly<Record<string, ResourceType<ResourceWithStatus>>> = {
   Consortium: CONSORTIUMS,
@@ -75,13 +90,13 @@ export function checklistController(deps: ControllerDeps): Controller {
         keys: ({ spec }) => [{ name: spec.consortiumRef.name }],
       },
     ],
-    restMs: REST_MS,
+    debounceMs: MIN_INTERVAL_MS,
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
     reconcile: async (key) => {
       const consortium = consortiums.get(key);
-      return consortium === undefined ? checklist.forget(key.name) : checklist.look(consortium);
+      return consortium === undefined ? checklist.forget(key.name) : checklist.reconcile(consortium);
     },
   });
   return controller;
@@ -96,15 +111,15 @@ interface ChecklistOptions {
   /** Called when a forbidden connection opens or closes, which affects every consortium. */
   readonly onEnforcementChange?: () => void;
   readonly observe?: typeof observe;
-  readonly ingressProbe?: Outsider;
+  readonly ingressProbe?: IngressProbe;
 }
 
 /** Runs the checklist for every consortium. */
 export class Checklist {
   readonly #deps: ControllerDeps;
   readonly #readings: Readings;
-  readonly #reaches: Reaches;
-  readonly #outsider: Outsider;
+  readonly #probeResults: ProbeResults;
+  readonly #ingressProbe: IngressProbe;
   readonly #enforcement = new Enforcement();
   readonly #options: ChecklistOptions;
   /** Latest report per consortium, with one row per object. The stored report may merge rows. */
@@ -116,8 +131,8 @@ export class Checklist {
     this.#options = options;
     this.#deps = deps;
     this.#readings = new Readings(deps.now);
-    this.#reaches = new Reaches(this.#readings);
-    this.#outsider = options.ingressProbe ?? new Outsider(deps);
+    this.#probeResults = new ProbeResults(this.#readings);
+    this.#ingressProbe = options.ingressProbe ?? new IngressProbe(deps);
     checklistMetrics(deps.client.metrics.registry, this.#latest);
   }
 
@@ -125,26 +140,31 @@ export class Checklist {
   forget(consortium: string): Outcome {
     this.#latest.delete(consortium);
     this.#began.delete(consortium);
-    this.#outsider.forget(consortium);
+    this.#ingressProbe.forget(consortium);
     return { kind: 'done' };
   }
 
-  async look(consortium: Consortium): Promise<Outcome> {
+  async reconcile(consortium: Consortium): Promise<Outcome> {
     const { name, deletionTimestamp } = consortium.metadata;
     if (deletionTimestamp !== undefined || consortium.spec.suspend === true) return this.forget(name);
     // Skip the report until the namespaces exist.
-    if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: EVERY_SECONDS };
+    if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: INTERVAL_SECONDS };
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
     const rejections = new ChecklistRejections();
-    const seen = await this.#observe(consortium, rejections);
+    const observed = await this.#observe(consortium, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
-    const found = evaluate(seen);
-    const before = this.#latest.get(name) ?? (live && whole(live, found));
-    const rows = withPending(found, before, seen.now, seen.policyBreach?.at);
-    await this.#tell(consortium, reportOf(rows, seen.now, before), { live, before }).catch(rejections.record);
-    await this.#tellObjects(consortium, seen, rows, rejections);
+    const found = evaluate(observed);
+    const before = this.#latest.get(name) ?? (live && expandMergedRows(live, found));
+    const rows = withPending(found, before, observed.now, observed.policyBreach?.at);
+    await this.#writeReport(consortium, reportOf(rows, observed.now, before), { live, before }).catch(
+      rejections.record,
+    );
+    await this.#writeStatuses(consortium, observed, rows, rejections);
     this.#readings.endRound();
-    return { kind: 'requeue', afterSeconds: this.#outsider.isTrying(name) ? SOON_SECONDS : EVERY_SECONDS };
+    return {
+      kind: 'requeue',
+      afterSeconds: this.#ingressProbe.isRunning(name) ? PROBING_INTERVAL_SECONDS : INTERVAL_SECONDS,
+    };
   }
 
   /**
@@ -156,71 +176,78 @@ export class Checklist {
     const { name } = consortium.metadata;
     const began = this.#began.get(name) ?? now().getTime();
     this.#began.set(name, began);
-    if (now().getTime() - began > AGE.look * 1000) return true;
+    if (now().getTime() - began > MAX_AGE.observation * 1000) return true;
     return consortium.spec.organizations
       .filter(({ hosted }) => hosted)
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
   }
 
-  async #observe(consortium: Consortium, rejections: ChecklistRejections): Promise<Seen> {
-    const first = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#reaches, consortium);
+  async #observe(consortium: Consortium, rejections: ChecklistRejections): Promise<Observations> {
+    const first = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
     let egressAt = await this.#probeEgress(first);
     this.#withProbes(first, egressAt);
-    await this.#askOutsider(first, rejections);
-    let seen = this.#withProbes(first, egressAt);
-    if (seen.policyBreach !== undefined && seen.policyBreach.at > egressAt) {
+    await this.#probeIngress(first, rejections);
+    let observed = this.#withProbes(first, egressAt);
+    if (observed.policyBreach !== undefined && observed.policyBreach.at > egressAt) {
       // The Job has just outdated this round's egress results.
       egressAt = await this.#probeEgress(first);
-      seen = this.#withProbes(first, egressAt);
+      observed = this.#withProbes(first, egressAt);
     }
-    return podsAgain(this.#deps, seen);
+    return refreshPods(this.#deps, observed);
   }
 
   /** @returns when the probes began */
-  async #probeEgress(seen: Seen): Promise<Date> {
-    const { doors, now } = this.#deps;
+  async #probeEgress(observed: Observations): Promise<Date> {
+    const { gateways, now } = this.#deps;
     const began = now();
-    await this.#reaches.lookOut(
-      seen,
-      (target, targets) => doors.reach(target, targets),
+    await this.#probeResults.probeEgress(
+      observed,
+      (target, targets) => gateways.reach(target, targets),
       (subject, pod) => this.#target(subject, pod),
     );
     return began;
   }
 
   /** Adds the latest probe results, and records what they show about the enforcement of NetworkPolicies. */
-  #withProbes(first: Seen, egressAt: Date): Seen {
-    const probed = <T extends NodeSeen | ManagerPodSeen>(seen: T): T =>
-      seen.pod !== undefined && 'value' in seen.pod ? { ...seen, ...this.#reaches.of(seen.pod.value.uid) } : seen;
+  #withProbes(first: Observations, egressAt: Date): Observations {
+    const probed = <T extends NodeObservation | TesseraPodObservation>(observed: T): T =>
+      observed.pod !== undefined && 'value' in observed.pod
+        ? { ...observed, ...this.#probeResults.of(observed.pod.value.uid) }
+        : observed;
     const tesseras = first.tesseras.map((tessera) => ({ ...tessera, pods: tessera.pods.map(probed) }));
-    const seen = { ...first, now: this.#deps.now(), nodes: first.nodes.map(probed), tesseras };
-    if (this.#enforcement.record(seen, egressAt)) this.#options.onEnforcementChange?.();
-    return { ...seen, policyBreach: this.#enforcement.breach };
+    const observed = { ...first, now: this.#deps.now(), nodes: first.nodes.map(probed), tesseras };
+    if (this.#enforcement.record(observed, egressAt)) this.#options.onEnforcementChange?.();
+    return { ...observed, policyBreach: this.#enforcement.breach };
   }
 
   /**
    * Advances the ingress probe. A failure is retried in the next round and does not block the rest of the checklist.
    */
-  async #askOutsider(seen: Seen, rejections: ChecklistRejections): Promise<void> {
-    const of = [...seen.organizations, ...seen.tesseras].map(({ namespace }) => namespace);
+  async #probeIngress(observed: Observations, rejections: ChecklistRejections): Promise<void> {
+    const of = [...observed.organizations, ...observed.tesseras].map(({ namespace }) => namespace);
     const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
     try {
-      this.#reaches.tellOutsider(await this.#outsider.turn(seen, namespaces, this.#enforcement.changedAt));
+      this.#probeResults.recordIngress(
+        await this.#ingressProbe.advance(observed, namespaces, this.#enforcement.changedAt),
+      );
     } catch (error) {
       if (rejectionOf(error)) rejections.record(error);
-      this.#deps.log.warn({ err: error, consortium: seen.consortium.name }, 'Cannot run the network probe Job');
+      this.#deps.log.warn({ err: error, consortium: observed.consortium.name }, 'Cannot run the network probe Job');
     }
   }
 
-  #target({ namespace, name }: NodeSeen | TesseraSeen, { address }: PodSeen): DoorTarget | undefined {
-    const authority = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-    const caBundle = authority?.data?.['ca.crt'];
+  #target(
+    { namespace, name }: NodeObservation | TesseraObservation,
+    { address }: PodObservation,
+  ): GatewayTarget | undefined {
+    const ca = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
+    const caBundle = ca?.data?.['ca.crt'];
     if (caBundle === undefined || address === undefined) return undefined;
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
   /** Records events for changed verdicts, and writes the report if it changed or its heartbeat is due. */
-  async #tell(
+  async #writeReport(
     consortium: Consortium,
     report: ChecklistReportContent,
     { live, before }: { live: ChecklistReport | undefined; before: ChecklistReportContent | undefined },
@@ -228,12 +255,12 @@ export class Checklist {
     const { name, uid } = consortium.metadata;
     const { client, events, now } = this.#deps;
     this.#latest.set(name, report);
-    for (const { scope, note } of eventsOf(turnsOf(before, report)))
+    for (const { scope, note } of eventsOf(verdictChanges(before, report)))
       events.event(scope === undefined ? consortium : this.#objectOf(consortium, scope), note);
     // A report dated in the future by a fast clock must not suspend the heartbeat.
     const age = Math.abs(now().getTime() - Date.parse(live?.generatedAt ?? '')) / 1000;
     const stored = storable(report);
-    if (live !== undefined && saysTheSame(live, stored) && age < HEARTBEAT_SECONDS) return;
+    if (live !== undefined && hasSameVerdicts(live, stored) && age < HEARTBEAT_SECONDS) return;
     const owner = { apiVersion: `${GROUP}/${VERSION}`, kind: 'Consortium', name, uid: uid ?? '' };
     await client.apply(
       CHECKLISTREPORTS,
@@ -254,21 +281,21 @@ export class Checklist {
   }
 
   /** Updates `status.checklist` and condition Secure of each object where they changed. */
-  async #tellObjects(
+  async #writeStatuses(
     consortium: Consortium,
-    seen: Seen,
+    observed: Observations,
     rows: readonly Row[],
     rejections: ChecklistRejections,
   ): Promise<void> {
     const own = Map.groupBy(rows, ({ kind, namespace, name }) => `${kind}/${namespace}/${name}`);
-    for (const { kind, namespace, name } of [...seen.nodes, ...seen.tesseras, ...seen.signers]) {
+    for (const { kind, namespace, name } of [...observed.nodes, ...observed.tesseras, ...observed.signers]) {
       const about = own.get(`${kind}/${namespace}/${name}`) ?? [];
-      await this.#tellObject(TYPES[kind]!, { metadata: { namespace, name } }, about).catch(rejections.record);
+      await this.#writeStatus(TYPES[kind]!, { metadata: { namespace, name } }, about).catch(rejections.record);
     }
-    await this.#tellObject(CONSORTIUMS, consortium, rows, rejections);
+    await this.#writeStatus(CONSORTIUMS, consortium, rows, rejections);
   }
 
-  async #tellObject(
+  async #writeStatus(
     type: ResourceType<ResourceWithStatus>,
     of: { metadata: { namespace?: string; name: string } },
     rows: readonly Row[],

@@ -1,35 +1,44 @@
 import { identityOfPublicKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { describe, expect, it } from 'vitest';
-import { breakWorld, broken } from '../../../test/checklist/broken-testing.ts';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { injectedFaults, injectFault } from '../../../test/checklist/broken-testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate, type Row } from './evaluate.ts';
-import type { Seen, TesseraSeen } from './observations.ts';
+import type { Observations, TesseraObservation } from './observations.ts';
 
-const rowsOf = (seen: Seen, id: string): Row[] => evaluate(seen).filter(({ control }) => control.id === id);
-const fails = (seen: Seen, id: string) => rowsOf(seen, id).filter(({ verdict }) => verdict.verdict === 'Fail');
+const rowsOf = (observed: Observations, id: string): Row[] =>
+  evaluate(observed).filter(({ control }) => control.id === id);
+const fails = (observed: Observations, id: string) =>
+  rowsOf(observed, id).filter(({ verdict }) => verdict.verdict === 'Fail');
 
 it('no control fails in a healthy consortium', () => {
-  const failing = evaluate(goodWorld()).filter(({ verdict }) => verdict.verdict === 'Fail');
+  const failing = evaluate(passingObservations()).filter(({ verdict }) => verdict.verdict === 'Fail');
   expect(failing.map(({ control, name, verdict }) => `${control.id} ${name}: ${verdict.reason}`)).toEqual([]);
 });
 
 it('no verdict depends on a status that the operator wrote', () => {
-  const world = goodWorld();
+  const observations = passingObservations();
   const status = {
     get: () => {
       throw new Error('a status was read');
     },
   };
-  for (const { declared } of [world.consortium, ...world.nodes, ...world.tesseras, ...world.signers])
+  for (const { declared } of [
+    observations.consortium,
+    ...observations.nodes,
+    ...observations.tesseras,
+    ...observations.signers,
+  ])
     Object.defineProperty(declared, 'status', status);
-  expect(evaluate(world)).toEqual(evaluate(goodWorld()));
+  expect(evaluate(observations)).toEqual(evaluate(passingObservations()));
 });
 
 it('exactly the expected controls are Attested or NotApplicable', () => {
   const verdicts = (wanted: string) => [
     ...new Set(
-      evaluate(goodWorld()).flatMap(({ control, verdict }) => (verdict.verdict === wanted ? [control.id] : [])),
+      evaluate(passingObservations()).flatMap(({ control, verdict }) =>
+        verdict.verdict === wanted ? [control.id] : [],
+      ),
     ),
   ];
   expect(verdicts('Attested')).toEqual([
@@ -44,8 +53,8 @@ it('exactly the expected controls are Attested or NotApplicable', () => {
 });
 
 it('every verdict has a reason and every failure has a remedy', () => {
-  const nothing: Seen = { ...goodWorld(), nodes: [], tesseras: [], signers: [], cluster: {} };
-  for (const { control, verdict } of [...evaluate(goodWorld()), ...evaluate(nothing)]) {
+  const nothing: Observations = { ...passingObservations(), nodes: [], tesseras: [], signers: [], cluster: {} };
+  for (const { control, verdict } of [...evaluate(passingObservations()), ...evaluate(nothing)]) {
     expect(verdict.reason, control.id).not.toBe('');
     if (verdict.verdict === 'Fail') expect(verdict.remedy, control.id).toBeTruthy();
   }
@@ -54,32 +63,32 @@ it('every verdict has a reason and every failure has a remedy', () => {
 describe('a node that is far behind', () => {
   /** Puts the first node 50 blocks behind. */
   const behind = () => {
-    const seen = goodWorld();
-    breakWorld(seen, { path: 'nodes.0.status.blockNumber', value: '50' });
-    return seen;
+    const observed = passingObservations();
+    injectFault(observed, { path: 'nodes.0.status.blockNumber', value: '50' });
+    return observed;
   };
 
   it('is not the source of the validator set', () => {
-    const seen = behind();
+    const observed = behind();
     for (const index of [1, 2, 3])
-      breakWorld(seen, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
-    expect(fails(seen, 'consortium.bft')[0]?.verdict.reason).toContain('faulty');
+      injectFault(observed, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
+    expect(fails(observed, 'consortium.bft')[0]?.verdict.reason).toContain('faulty');
   });
 
   it('is not the source of the sealing statistics', () => {
-    const seen = behind();
-    for (const index of [1, 2, 3]) breakWorld(seen, { path: `nodes.${index}.status.sealers`, value: '{}' });
-    expect(fails(seen, 'consortium.sla')[0]?.verdict.reason).toContain('99 %');
+    const observed = behind();
+    for (const index of [1, 2, 3]) injectFault(observed, { path: `nodes.${index}.status.sealers`, value: '{}' });
+    expect(fails(observed, 'consortium.sla')[0]?.verdict.reason).toContain('99 %');
   });
 });
 
 it('a zonal volume has the region of the Kubernetes nodes in its zone', () => {
   const verdicts = (zone: string, region?: string) => {
-    const seen = goodWorld();
+    const observed = passingObservations();
     const volume = { claim: 'data-alpha-validator-0', volume: 'v', regions: [], kubeNodes: [], zones: [zone] };
-    breakWorld(seen, { path: 'nodes.0.volumes', value: JSON.stringify([volume]) });
-    if (region) breakWorld(seen, { path: 'cluster.kubeNodes.0.region', value: JSON.stringify(region) });
-    return fails(seen, 'consortium.geography').map(({ verdict }) => verdict.reason);
+    injectFault(observed, { path: 'nodes.0.volumes', value: JSON.stringify([volume]) });
+    if (region) injectFault(observed, { path: 'cluster.kubeNodes.0.region', value: JSON.stringify(region) });
+    return fails(observed, 'consortium.geography').map(({ verdict }) => verdict.reason);
   };
   expect(verdicts('zone-1')).toEqual([]);
   expect(verdicts('zone-1', 'us')).toContainEqual(expect.stringMatching(/outside.*jurisdiction/));
@@ -87,33 +96,34 @@ it('a zonal volume has the region of the Kubernetes nodes in its zone', () => {
 });
 
 describe('the ledger observer', () => {
-  const numbers = (seen: Seen) => (seen.nodes[0]!.metrics as unknown as { value: Map<string, number> }).value;
+  const numbers = (observed: Observations) =>
+    (observed.nodes[0]!.metrics as unknown as { value: Map<string, number> }).value;
 
   it('fails, and is not pending, when it rejects every block of its node', () => {
-    const seen = goodWorld();
-    numbers(seen).delete('quorum_ledger_block');
-    numbers(seen).set('quorum_ledger_refused_total{reason="hash"}', 7);
-    const [row] = fails(seen, 'logs.rates');
+    const observed = passingObservations();
+    numbers(observed).delete('quorum_ledger_block');
+    numbers(observed).set('quorum_ledger_refused_total{reason="hash"}', 7);
+    const [row] = fails(observed, 'logs.rates');
     expect(row?.verdict.reason).toContain('rejects');
     expect(row?.verdict.pending).toBeUndefined();
     expect(row?.verdict.evidence).toContain('reason="hash"');
   });
 
   it('passes the accounts query when there was no transaction since it started', () => {
-    const seen = goodWorld();
-    numbers(seen).set('quorum_ledger_transactions_total{kind="public"}', 0);
-    numbers(seen).delete('quorum_ledger_account_transactions_total{account="0x1",kind="public"}');
-    expect(fails(seen, 'logs.accounts')).toEqual([]);
+    const observed = passingObservations();
+    numbers(observed).set('quorum_ledger_transactions_total{kind="public"}', 0);
+    numbers(observed).delete('quorum_ledger_account_transactions_total{account="0x1",kind="public"}');
+    expect(fails(observed, 'logs.accounts')).toEqual([]);
   });
 
   it("is found in the signer's pods with placement Deployment", () => {
-    const seen = goodWorld();
-    const [signer] = seen.signers;
-    const pod = { name: 'alpha-signer-7d9f', metrics: structuredClone(seen.nodes[0]!.metrics!) };
-    numbers(seen).set('quorum_ledger_leader', 0);
+    const observed = passingObservations();
+    const [signer] = observed.signers;
+    const pod = { name: 'alpha-signer-7d9f', metrics: structuredClone(observed.nodes[0]!.metrics!) };
+    numbers(observed).set('quorum_ledger_leader', 0);
     const placed = (placement: 'Sidecar' | 'Deployment') => {
       const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement } };
-      return { ...seen, signers: [{ ...signer!, declared, gateways: [pod] }] };
+      return { ...observed, signers: [{ ...signer!, declared, gateways: [pod] }] };
     };
     expect(fails(placed('Sidecar'), 'logs.rates').map(({ name }) => name)).toEqual(['alpha']);
     expect(fails(placed('Deployment'), 'logs.rates')).toEqual([]);
@@ -128,7 +138,7 @@ it('the list of controls with an age limit is not empty', () => expect(OBSERVING
 
 describe('stale observations', () => {
   /** Returns the passing observations, made older by `seconds`. */
-  function aged(seconds: number): Seen {
+  function aged(seconds: number): Observations {
     const older = (value: unknown): unknown => {
       if (value instanceof Date || value instanceof Map || typeof value !== 'object' || value === null) return value;
       if (Array.isArray(value)) return value.map(older);
@@ -139,7 +149,7 @@ describe('stale observations', () => {
         ...(at instanceof Date ? { at: new Date(at.getTime() - seconds * 1000) } : {}),
       };
     };
-    return { ...(older(goodWorld()) as Seen), now: NOW };
+    return { ...(older(passingObservations()) as Observations), now: NOW };
   }
 
   it.each(OBSERVING)('%s never passes', (id) => {
@@ -154,16 +164,16 @@ describe('stale observations', () => {
 });
 
 describe('missing observations', () => {
-  const blind = (): Seen => {
+  const blind = (): Observations => {
     const bare = <T extends object>(object: T): T =>
       Object.fromEntries(Object.entries(object).filter(([, value]) => !(value?.at instanceof Date))) as T;
-    const seen = goodWorld();
+    const observed = passingObservations();
     return {
-      ...seen,
-      organizations: seen.organizations.map(bare),
-      nodes: seen.nodes.map(bare),
-      tesseras: seen.tesseras.map((tessera) => ({ ...bare(tessera), pods: tessera.pods.map(bare) })),
-      signers: seen.signers.map((signer) => ({ ...bare(signer), gateways: signer.gateways.map(bare) })),
+      ...observed,
+      organizations: observed.organizations.map(bare),
+      nodes: observed.nodes.map(bare),
+      tesseras: observed.tesseras.map((tessera) => ({ ...bare(tessera), pods: tessera.pods.map(bare) })),
+      signers: observed.signers.map((signer) => ({ ...bare(signer), gateways: signer.gateways.map(bare) })),
       cluster: {},
     };
   };
@@ -176,74 +186,77 @@ describe('missing observations', () => {
 });
 
 describe('injected faults', () => {
-  it.each(broken.map((one) => [one.id, one.words, one] as const))('%s fails with reason %s', (id, words, one) => {
-    const world = structuredClone(goodWorld());
-    breakWorld(world, one);
-    const reasons = fails(world, id).map(({ verdict }) => verdict.reason);
-    expect(reasons.join('; ')).toMatch(new RegExp(words));
-  });
+  it.each(injectedFaults.map((one) => [one.id, one.pattern, one] as const))(
+    '%s fails with reason %s',
+    (id, pattern, one) => {
+      const observations = structuredClone(passingObservations());
+      injectFault(observations, one);
+      const reasons = fails(observations, id).map(({ verdict }) => verdict.reason);
+      expect(reasons.join('; ')).toMatch(new RegExp(pattern));
+    },
+  );
 
   it('every control has an injected fault or a test of its own', () => {
-    const tried = new Set(broken.map(({ id }) => id));
+    const tried = new Set(injectedFaults.map(({ id }) => id));
     const untried = CONTROLS.map(({ id }) => id).filter((id) => !tried.has(id));
     expect(untried).toEqual(['tessera.vault-isolated', 'tessera.single-tenancy']);
   });
 });
 
 it("tessera.vault-isolated passes only when every pod's probe of the vault was blocked", () => {
-  const world = structuredClone(goodWorld());
-  const [tessera] = world.tesseras;
+  const observations = structuredClone(passingObservations());
+  const [tessera] = observations.tesseras;
   const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
-  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toMatch(/probe.*vault/);
+  expect(fails(observations, 'tessera.vault-isolated')[0]?.verdict.reason).toMatch(/probe.*vault/);
   const tried = (outcome: string) => ({
     path: 'tesseras.0.pods.0.ingressProbe.tries',
     value: `+ ${JSON.stringify({ what: 'vault', target: '10.9.9.9', port: 8200, outcome })}`,
   });
-  breakWorld(world, tried('filtered'));
-  expect(rowsOf(world, 'tessera.vault-isolated')[0]?.verdict.verdict).toBe('Pass');
-  const [{ pods }] = world.tesseras as unknown as [{ pods: object[] }];
+  injectFault(observations, tried('filtered'));
+  expect(rowsOf(observations, 'tessera.vault-isolated')[0]?.verdict.verdict).toBe('Pass');
+  const [{ pods }] = observations.tesseras as unknown as [{ pods: object[] }];
   pods.push({ ...pods[0], name: 'second', ingressProbe: undefined });
-  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.evidence).toContain('second');
+  expect(fails(observations, 'tessera.vault-isolated')[0]?.verdict.evidence).toContain('second');
   pods.pop();
-  breakWorld(world, tried('open'));
-  expect(fails(world, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('8200');
+  injectFault(observations, tried('open'));
+  expect(fails(observations, 'tessera.vault-isolated')[0]?.verdict.reason).toContain('8200');
 });
 
 it('tessera.single-tenancy fails when two organizations share a token or a vault path', () => {
-  const world = structuredClone(goodWorld());
-  const other = { ...world.signers[0]!, organization: 'bravo' };
+  const observations = structuredClone(passingObservations());
+  const other = { ...observations.signers[0]!, organization: 'bravo' };
   expect(
-    fails({ ...world, signers: [...world.signers, other] }, 'tessera.single-tenancy')[0]?.verdict.reason,
+    fails({ ...observations, signers: [...observations.signers, other] }, 'tessera.single-tenancy')[0]?.verdict.reason,
   ).toContain('share token');
   // A separate account token is not enough while the service token is shared.
-  const running = { ...world, signers: [...world.signers, structuredClone(other)] };
-  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.token.serial', value: '"own"' });
+  const running = { ...observations, signers: [...observations.signers, structuredClone(other)] };
+  injectFault(running, { path: 'signers.1.gateways.*.evidence.door.token.serial', value: '"own"' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('token 4567');
-  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.serviceToken', value: 'absent' });
+  injectFault(running, { path: 'signers.1.gateways.*.evidence.door.serviceToken', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')).toEqual([]);
-  breakWorld(running, { path: 'signers.1.gateways.*.evidence.door.token', value: 'absent' });
+  injectFault(running, { path: 'signers.1.gateways.*.evidence.door.token', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toMatch(/report.*token/);
   const vault = { hashicorp: { url: 'https://vault.example', secretEngine: 'e', secretName: 's' } };
-  const tessera = world.tesseras[0]!;
+  const tessera = observations.tesseras[0]!;
   Object.assign(tessera.declared.spec, { keys: [{ name: 'k', vault }] });
   const tesseras = [tessera, { ...tessera, organization: 'bravo' }];
-  expect(fails({ ...world, tesseras }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('share vault');
+  expect(fails({ ...observations, tesseras }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('share vault');
 });
 
 describe("Tessera's vault credentials", () => {
   /** Builds two organizations with separate vault paths and these credential fingerprints. */
   const shared = (...fingerprints: readonly string[]) => {
-    const world = structuredClone(goodWorld());
-    const tesseras = fingerprints.map((fingerprint, at): TesseraSeen => {
+    const observations = structuredClone(passingObservations());
+    const tesseras = fingerprints.map((fingerprint, at): TesseraObservation => {
       const organization = ['alpha', 'bravo'][at]!;
-      const tessera = structuredClone(world.tesseras[0]!);
+      const tessera = structuredClone(observations.tesseras[0]!);
       const vault = { hashicorp: { url: 'https://vault.example', secretEngine: organization, secretName: 's' } };
       Object.assign(tessera.declared.spec, { keys: [{ name: 'k', vault }] });
       const what = `roleId of Secret demo-${organization}/login`;
       return { ...tessera, organization, credentials: { at: NOW, value: [{ what, fingerprint }] } };
     });
-    return { ...world, tesseras };
+    return { ...observations, tesseras };
   };
 
   it('must not be shared, and are reported by Secret name and not by fingerprint', () => {
@@ -254,14 +267,16 @@ describe("Tessera's vault credentials", () => {
   });
 
   it('fail the control when they were not observed', () => {
-    const { tesseras, ...world } = shared('one', 'other');
+    const { tesseras, ...observations } = shared('one', 'other');
     const unseen = tesseras.map(({ credentials: _, ...tessera }) => tessera);
-    expect(fails({ ...world, tesseras: unseen }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('credentials');
+    expect(fails({ ...observations, tesseras: unseen }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain(
+      'credentials',
+    );
   });
 });
 
 it('each document has a row with the expiry date of its attestation', () => {
-  const rows = rowsOf(goodWorld(), 'consortium.documents');
+  const rows = rowsOf(passingObservations(), 'consortium.documents');
   expect(rows.map(({ kind, name }) => `${kind} ${name}`)).toContain('Document liability');
   expect(rows).toHaveLength(6);
   expect(rows[0]!.verdict).toMatchObject({
@@ -273,9 +288,9 @@ it('each document has a row with the expiry date of its attestation', () => {
 
 describe("a signer's database", () => {
   const withDatabase = (region: string) => {
-    const world = structuredClone(goodWorld());
-    const [signer] = world.signers;
-    const database = structuredClone(world.tesseras[0]!.database!) as unknown as {
+    const observations = structuredClone(passingObservations());
+    const [signer] = observations.signers;
+    const database = structuredClone(observations.tesseras[0]!.database!) as unknown as {
       value: { pod: object; volumes: object[] }[];
     };
     const [{ pod, volumes }] = database.value as [{ pod: object; volumes: object[] }];
@@ -284,9 +299,10 @@ describe("a signer's database", () => {
       databasePod: { at: NOW, value: pod },
       databaseVolumes: { at: NOW, value: volumes.map((volume) => ({ ...volume, regions: [region] })) },
     });
-    return world;
+    return observations;
   };
-  const ofSigner = (world: Seen) => rowsOf(world, 'consortium.geography').filter(({ kind }) => kind === 'HsmSigner');
+  const ofSigner = (observations: Observations) =>
+    rowsOf(observations, 'consortium.geography').filter(({ kind }) => kind === 'HsmSigner');
 
   it("must be in the organization's jurisdiction", () => {
     expect(ofSigner(withDatabase('eu')).map(({ verdict }) => verdict.verdict)).toEqual(['Pass']);
@@ -294,37 +310,40 @@ describe("a signer's database", () => {
   });
 
   it('needs an attestation when it is external', () => {
-    const world = structuredClone(goodWorld());
-    Object.assign(world.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
-    expect(ofSigner(world)[0]?.verdict.reason).toMatch(/no attestation.*db\.example.*user data/);
+    const observations = structuredClone(passingObservations());
+    Object.assign(observations.signers[0]!.declared.spec, { database: { postgres: { host: 'db.example' } } });
+    expect(ofSigner(observations)[0]?.verdict.reason).toMatch(/no attestation.*db\.example.*user data/);
   });
 });
 
 it('consortium.members-known does not apply to an organization in another cluster', () => {
-  const world = goodWorld();
-  const [first, ...others] = world.organizations;
+  const observations = passingObservations();
+  const [first, ...others] = observations.organizations;
   const remote = { ...first!, declared: { ...first!.declared, hosted: false } };
-  const rows = rowsOf({ ...world, organizations: [remote, ...others] }, 'consortium.members-known');
+  const rows = rowsOf({ ...observations, organizations: [remote, ...others] }, 'consortium.members-known');
   expect(rows.map(({ verdict }) => verdict.verdict)).toEqual(['NotApplicable', 'Pass', 'Pass', 'Pass']);
 });
 
 it("consortium.members-known fails when an organization's nodes connect only to each other", () => {
-  const world = structuredClone(goodWorld());
-  const ids = world.nodes.slice(0, 2).map(({ status }) => status && 'value' in status && status.value.enodeId);
-  breakWorld(world, { path: 'nodes.1.organization', value: JSON.stringify(world.nodes[0]!.organization) });
+  const observations = structuredClone(passingObservations());
+  const ids = observations.nodes.slice(0, 2).map(({ status }) => status && 'value' in status && status.value.enodeId);
+  injectFault(observations, {
+    path: 'nodes.1.organization',
+    value: JSON.stringify(observations.nodes[0]!.organization),
+  });
   for (const at of [0, 1])
-    breakWorld(world, { path: `nodes.${at}.status.peerIds`, value: JSON.stringify([ids[1 - at]]) });
+    injectFault(observations, { path: `nodes.${at}.status.peerIds`, value: JSON.stringify([ids[1 - at]]) });
   const reason = expect.stringContaining('no other');
-  expect(fails(world, 'consortium.members-known')).toMatchObject([{ verdict: { reason } }]);
+  expect(fails(observations, 'consortium.members-known')).toMatchObject([{ verdict: { reason } }]);
 });
 
 describe('a peer that is not a node of this cluster', () => {
-  const stranger = identityOfPublicKey('ab'.repeat(64));
+  const peer = identityOfPublicKey('ab'.repeat(64));
   const reasons = (...changes: readonly [string, string][]) => {
-    const world = structuredClone(goodWorld());
-    for (const [path, value] of [['nodes.0.status.peerIds', `+ "${stranger.publicKey}"`] as const, ...changes])
-      breakWorld(world, { path, value });
-    return ['consortium.members-known', 'client.discovery'].map((id) => fails(world, id)[0]?.verdict);
+    const observations = structuredClone(passingObservations());
+    for (const [path, value] of [['nodes.0.status.peerIds', `+ "${peer.publicKey}"`] as const, ...changes])
+      injectFault(observations, { path, value });
+    return ['consortium.members-known', 'client.discovery'].map((id) => fails(observations, id)[0]?.verdict);
   };
 
   it('fails as a non-member', () => {
@@ -332,12 +351,12 @@ describe('a peer that is not a node of this cluster', () => {
   });
 
   it('is a member if it is a declared remote enode or a validator', () => {
-    const remote = { enodes: [`enode://${stranger.publicKey}@198.51.100.1:30303`], tesseraUrls: [], cidrs: [] };
+    const remote = { enodes: [`enode://${peer.publicKey}@198.51.100.1:30303`], tesseraUrls: [], cidrs: [] };
     expect(reasons(['consortium.declared.spec.organizations.3.remote', JSON.stringify(remote)])).toEqual([
       undefined,
       undefined,
     ]);
-    expect(reasons(['nodes.1.status.validators', `+ "${stranger.address}"`])).toEqual([undefined, undefined]);
+    expect(reasons(['nodes.1.status.validators', `+ "${peer.address}"`])).toEqual([undefined, undefined]);
   });
 
   it('is pending while a starting node has not reported its key', () => {
@@ -350,48 +369,48 @@ describe('a peer that is not a node of this cluster', () => {
 });
 
 it('matches a Tessera in a separate namespace to the node that refers to it', () => {
-  const world = structuredClone(goodWorld());
+  const observations = structuredClone(passingObservations());
   const namespace = 'demo-alpha-tessera';
-  const tesseras = world.tesseras.map((tessera) => ({ ...tessera, namespace }));
-  Object.assign(world.nodes[0]!.declared.spec.tesseraRef!, { namespace });
-  expect(rowsOf({ ...world, tesseras }, 'host.isolation')[0]?.verdict.verdict).toBe('Pass');
-  breakWorld(world, { path: 'nodes.0.metrics quorum_node_tessera_up', value: '0' });
-  expect(fails({ ...world, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toMatch(/no node.*Q2T/);
+  const tesseras = observations.tesseras.map((tessera) => ({ ...tessera, namespace }));
+  Object.assign(observations.nodes[0]!.declared.spec.tesseraRef!, { namespace });
+  expect(rowsOf({ ...observations, tesseras }, 'host.isolation')[0]?.verdict.verdict).toBe('Pass');
+  injectFault(observations, { path: 'nodes.0.metrics quorum_node_tessera_up', value: '0' });
+  expect(fails({ ...observations, tesseras }, 'tessera.mtls')[0]?.verdict.reason).toMatch(/no node.*Q2T/);
 });
 
 it('accepts a new key that is not served yet, but fails for an older key that is not served', () => {
   const reasons = (createdAt: string) => {
-    const world = structuredClone(goodWorld());
+    const observations = structuredClone(passingObservations());
     const next = { name: 'first-g2', publicKey: 'NEXT', createdAt };
-    breakWorld(world, { path: 'tesseras.0.keys', value: `+ ${JSON.stringify(next)}` });
-    return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.reason);
+    injectFault(observations, { path: 'tesseras.0.keys', value: `+ ${JSON.stringify(next)}` });
+    return fails(observations, 'tessera.key-rotation').map(({ verdict }) => verdict.reason);
   };
   expect(reasons('2099-01-01T00:00:00Z')).toEqual([]);
   expect(reasons('2020-01-01T00:00:00Z')).toEqual([expect.stringMatching(/serve.* first-g2/)]);
 });
 
 it('vault keys need an attestation of their age, and their order in the spec decides which is newer', () => {
-  const world = structuredClone(goodWorld());
-  breakWorld(world, {
+  const observations = structuredClone(passingObservations());
+  injectFault(observations, {
     path: 'tesseras.0.keys',
     value: '[{"name":"next","publicKey":"NEXT"},{"name":"first","publicKey":"PUBLIC"}]',
   });
-  const { attestations = [] } = world.consortium.declared.spec;
+  const { attestations = [] } = observations.consortium.declared.spec;
   attestations.push({ ...attestations[0]!, control: 'tessera.key-rotation' });
-  expect(rowsOf(world, 'tessera.key-rotation')[0]?.verdict).toMatchObject({
+  expect(rowsOf(observations, 'tessera.key-rotation')[0]?.verdict).toMatchObject({
     verdict: 'Attested',
     reason: expect.stringMatching(/key first.*vault/),
   });
-  breakWorld(world, { path: 'tesseras.0.pods.0.status.publicKeys', value: '["NEXT"]' });
-  expect(fails(world, 'tessera.key-rotation')[0]?.verdict.reason).toMatch(/serve.* first\b/);
+  injectFault(observations, { path: 'tesseras.0.pods.0.status.publicKeys', value: '["NEXT"]' });
+  expect(fails(observations, 'tessera.key-rotation')[0]?.verdict.reason).toMatch(/serve.* first\b/);
 });
 
 it("the remedy for an old key depends on the key's source", () => {
   const remedies = (change: object) => {
-    const world = structuredClone(goodWorld());
-    Object.assign(world.tesseras[0]!.declared.spec.keys[0]!, change);
-    breakWorld(world, { path: 'tesseras.0.keys.0.createdAt', value: '"2024-01-01T00:00:00Z"' });
-    return fails(world, 'tessera.key-rotation').map(({ verdict }) => verdict.remedy);
+    const observations = structuredClone(passingObservations());
+    Object.assign(observations.tesseras[0]!.declared.spec.keys[0]!, change);
+    injectFault(observations, { path: 'tesseras.0.keys.0.createdAt', value: '"2024-01-01T00:00:00Z"' });
+    return fails(observations, 'tessera.key-rotation').map(({ verdict }) => verdict.remedy);
   };
   expect(remedies({})).toEqual([
     expect.stringContaining('kubectl quorum rotate tessera-key alpha-tessera -n demo-alpha'),
@@ -402,42 +421,42 @@ it("the remedy for an old key depends on the key's source", () => {
 });
 
 it('accepts an attestation for an external database', () => {
-  const world = structuredClone(goodWorld());
-  breakWorld(world, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
-  const { attestations = [] } = world.consortium.declared.spec;
+  const observations = structuredClone(passingObservations());
+  injectFault(observations, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
+  const { attestations = [] } = observations.consortium.declared.spec;
   for (const id of ['consortium.geography', 'host.isolation']) {
     attestations.push({ ...attestations[0]!, control: id });
-    expect(fails(world, id)).toEqual([]);
-    const said = rowsOf(world, id).filter(({ verdict }) => verdict.verdict === 'Attested');
-    expect(said).toHaveLength(1);
+    expect(fails(observations, id)).toEqual([]);
+    const attestationVerdict = rowsOf(observations, id).filter(({ verdict }) => verdict.verdict === 'Attested');
+    expect(attestationVerdict).toHaveLength(1);
     // The evidence includes the observed part as well.
-    expect(said[0]!.verdict.evidence).toMatch(/machine-5.*Auditor on/);
+    expect(attestationVerdict[0]!.verdict.evidence).toMatch(/machine-5.*Auditor on/);
   }
 });
 
 describe('an in-cluster database with declared pod labels', () => {
   /** Builds observations in which Tessera and the signer both use this database. */
-  const withPods = (database: TesseraSeen['database']) => {
-    const world = structuredClone(goodWorld());
+  const withPods = (database: TesseraObservation['database']) => {
+    const observations = structuredClone(passingObservations());
     const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
-    for (const one of [world.tesseras[0]!, world.signers[0]!]) {
+    for (const one of [observations.tesseras[0]!, observations.signers[0]!]) {
       Object.assign(one.declared.spec, { database: { postgres } });
       Object.assign(one, { database: structuredClone(database) });
     }
-    return world;
+    return observations;
   };
-  const reasons = (world: Seen) =>
+  const reasons = (observations: Observations) =>
     ['consortium.geography', 'host.isolation'].flatMap((id) =>
-      fails(world, id).map(({ kind, verdict }) => `${kind}: ${verdict.reason}`),
+      fails(observations, id).map(({ kind, verdict }) => `${kind}: ${verdict.reason}`),
     );
-  const { database } = goodWorld().tesseras[0]!;
+  const { database } = passingObservations().tesseras[0]!;
 
   it('is observed directly and needs no attestation', () => {
-    const world = withPods(database);
-    expect(reasons(world)).toEqual([]);
-    breakWorld(world, { path: 'tesseras.0.database.0.pod.kubeNode', value: '"machine-0"' });
-    breakWorld(world, { path: 'signers.0.database.0.volumes.0.regions', value: '["us"]' });
-    expect(reasons(world)).toEqual([
+    const observations = withPods(database);
+    expect(reasons(observations)).toEqual([]);
+    injectFault(observations, { path: 'tesseras.0.database.0.pod.kubeNode', value: '"machine-0"' });
+    injectFault(observations, { path: 'signers.0.database.0.volumes.0.regions', value: '["us"]' });
+    expect(reasons(observations)).toEqual([
       expect.stringMatching(/^HsmSigner: .*outside.*jurisdiction/),
       expect.stringMatching(/^QuorumNode: .*share/),
     ]);
@@ -462,47 +481,47 @@ describe('an in-cluster database with declared pod labels', () => {
 });
 
 it("the maximum age of the chain head follows geth's running timeouts", () => {
-  const world = structuredClone(goodWorld());
+  const observations = structuredClone(passingObservations());
   const time = NOW.getTime() / 1000 - 24;
-  breakWorld(world, { path: 'nodes.0.metrics quorum_node_block_timestamp_seconds', value: String(time) });
+  injectFault(observations, { path: 'nodes.0.metrics quorum_node_block_timestamp_seconds', value: String(time) });
   const runsWith = (requesttimeoutseconds: number) =>
-    breakWorld(world, {
+    injectFault(observations, {
       path: 'nodes.0.evidence.door.chainConfiguration.qbft',
       value: JSON.stringify({ blockperiodseconds: 2, requesttimeoutseconds }),
     });
   runsWith(10);
-  expect(fails(world, 'client.metrics')).toEqual([]);
+  expect(fails(observations, 'client.metrics')).toEqual([]);
   runsWith(4);
-  expect(fails(world, 'client.metrics').map(({ name }) => name)).toEqual(['alpha-validator']);
+  expect(fails(observations, 'client.metrics').map(({ name }) => name)).toEqual(['alpha-validator']);
 });
 
 it('host.patched states that the image age was not checked', () => {
-  expect(rowsOf(goodWorld(), 'host.patched')[0]?.verdict.evidence).toContain('image age');
+  expect(rowsOf(passingObservations(), 'host.patched')[0]?.verdict.evidence).toContain('image age');
 });
 
 it('a control that throws fails without affecting the others', () => {
   const breaks = () => {
     throw new Error('oops');
   };
-  const rows = evaluate(goodWorld(), [{ ...CONTROLS[0]!, verify: { Consortium: breaks } }, CONTROLS[1]!]);
+  const rows = evaluate(passingObservations(), [{ ...CONTROLS[0]!, verify: { Consortium: breaks } }, CONTROLS[1]!]);
   expect(rows[0]?.verdict).toMatchObject({ verdict: 'Fail', evidence: 'Error: oops' });
   expect(rows.length).toBeGreaterThan(1);
 });
 
 it("a Tessera in a separate namespace is not covered by backups in the organization's namespace", () => {
-  const world = goodWorld();
-  expect(fails(world, 'tessera.key-backup')).toEqual([]);
-  const tesseras = world.tesseras.map((tessera) => ({ ...tessera, backups: { at: NOW, value: [] } }));
-  expect(fails({ ...world, tesseras }, 'tessera.key-backup')).toHaveLength(tesseras.length);
+  const observations = passingObservations();
+  expect(fails(observations, 'tessera.key-backup')).toEqual([]);
+  const tesseras = observations.tesseras.map((tessera) => ({ ...tessera, backups: { at: NOW, value: [] } }));
+  expect(fails({ ...observations, tesseras }, 'tessera.key-backup')).toHaveLength(tesseras.length);
 });
 
 it('a check of a backup destination is valid for 25 minutes in every control that uses it', () => {
   const seenBefore = (minutes: number) => {
-    const world = goodWorld();
+    const observations = passingObservations();
     const at = new Date(NOW.getTime() - minutes * 60_000);
-    for (const { backups } of world.organizations)
+    for (const { backups } of observations.organizations)
       if (backups && 'value' in backups) for (const { store } of backups.value) Object.assign(store!, { at });
-    return world;
+    return observations;
   };
   for (const id of ['user.key-backup', 'tessera.key-backup', 'logs.backup', 'hsm.redundancy']) {
     expect(fails(seenBefore(24), id), id).toEqual([]);

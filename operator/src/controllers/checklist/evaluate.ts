@@ -1,9 +1,9 @@
 import type { ScopeKind } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Reading } from '../../domain/backup/looks.ts';
-import { AGE, type Control, fail, settled, type Verdict } from './control.ts';
+import { type Control, fail, MAX_AGE, type Verdict, withAgeLimit } from './control.ts';
 import { CONTROLS } from './controls/index.ts';
 import { documentsOf } from './documents.ts';
-import type { Seen, Subject } from './observations.ts';
+import type { Observations, Subject } from './observations.ts';
 import { isRestarting, withoutRestarting, withoutTransient } from './transient.ts';
 
 /** The verdict of one control for one object. */
@@ -22,19 +22,19 @@ export interface Row {
  * Evaluates every control for every object that it applies to. A control without such an object gets one NotApplicable
  * row.
  */
-export function evaluate(found: Seen, controls: readonly Control[] = CONTROLS): Row[] {
-  const seen = withoutStale(withoutTransient(found));
-  const settledNodes = withoutRestarting(seen);
+export function evaluate(found: Observations, controls: readonly Control[] = CONTROLS): Row[] {
+  const observed = withoutStale(withoutTransient(found));
+  const settledNodes = withoutRestarting(observed);
   const subjects: readonly Subject[] = [
-    seen.consortium,
-    ...documentsOf(seen.consortium),
-    ...seen.organizations,
-    ...seen.nodes,
-    ...seen.tesseras,
-    ...seen.signers,
+    observed.consortium,
+    ...documentsOf(observed.consortium),
+    ...observed.organizations,
+    ...observed.nodes,
+    ...observed.tesseras,
+    ...observed.signers,
   ];
   return controls.flatMap((control) => {
-    const rows = subjects.flatMap((subject) => rowOf(control, subject, seen, settledNodes));
+    const rows = subjects.flatMap((subject) => rowOf(control, subject, observed, settledNodes));
     if (rows.length > 0) return rows;
     const nothing = Object.keys(control.verify).join(' or ');
     const verdict: Verdict = {
@@ -42,20 +42,26 @@ export function evaluate(found: Seen, controls: readonly Control[] = CONTROLS): 
       reason: `there is no ${nothing} in this cluster`,
       evidence: '',
     };
-    return [{ control, kind: 'Consortium', namespace: '', name: seen.consortium.name, organization: '', verdict }];
+    return [{ control, kind: 'Consortium', namespace: '', name: observed.consortium.name, organization: '', verdict }];
   });
 }
 
 /** @param settledNodes the observations without restarting nodes, or undefined if none is restarting */
-function rowOf(control: Control, subject: Subject, seen: Seen, settledNodes: Seen | undefined): Row[] {
+function rowOf(
+  control: Control,
+  subject: Subject,
+  observed: Observations,
+  settledNodes: Observations | undefined,
+): Row[] {
   const verify = control.verify[subject.kind] as Verify | undefined;
-  const judged = (by: Seen) => {
+  const verdictFor = (by: Observations) => {
     const verdict = verify && verified(verify, subject, by);
-    return verdict && relaxedBy(by, settled(control, verdict, by.now));
+    return verdict && relaxedBy(by, withAgeLimit(control, verdict, by.now));
   };
-  const told = judged(seen);
-  if (told === undefined) return [];
-  const forRestart = () => isRestarting(subject) || (settledNodes !== undefined && !hasFailed(judged(settledNodes)));
+  const result = verdictFor(observed);
+  if (result === undefined) return [];
+  const forRestart = () =>
+    isRestarting(subject) || (settledNodes !== undefined && !hasFailed(verdictFor(settledNodes)));
   const { kind, namespace, name } = subject;
   const organization = kind === 'Consortium' ? '' : subject.organization;
   const createdAt =
@@ -68,13 +74,13 @@ function rowOf(control: Control, subject: Subject, seen: Seen, settledNodes: See
       name,
       organization,
       createdAt,
-      verdict: hasFailed(told) && forRestart() ? { ...told, pending: true } : told,
+      verdict: hasFailed(result) && forRestart() ? { ...result, pending: true } : result,
     },
   ];
 }
 
 /** Marks a failure that the consortium's environment does not require to be fixed. The verdict stays Fail. */
-function relaxedBy({ consortium }: Seen, verdict: Verdict): Verdict {
+function relaxedBy({ consortium }: Observations, verdict: Verdict): Verdict {
   const lets = consortium.declared.spec.environment === 'Development' && verdict.lacks !== undefined;
   return lets ? { ...verdict, relaxed: true } : verdict;
 }
@@ -84,12 +90,12 @@ function hasFailed(verdict: Verdict | undefined): boolean {
   return verdict?.verdict === 'Fail' && !verdict.pending;
 }
 
-type Verify = (subject: Subject, seen: Seen) => Verdict | undefined;
+type Verify = (subject: Subject, observed: Observations) => Verdict | undefined;
 
 /** Turns an exception into a Fail, so that a bug in one control does not hide the others. */
-function verified(verify: Verify, subject: Subject, seen: Seen): Verdict | undefined {
+function verified(verify: Verify, subject: Subject, observed: Observations): Verdict | undefined {
   try {
-    return verify(subject, seen);
+    return verify(subject, observed);
   } catch (error) {
     return fail(
       'the control could not be evaluated',
@@ -100,22 +106,24 @@ function verified(verify: Verify, subject: Subject, seen: Seen): Verdict | undef
 }
 
 /** Replaces expired readings with errors before any control uses them. */
-export function withoutStale(seen: Seen): Seen {
+export function withoutStale(observed: Observations): Observations {
   const fresh = <T extends object>(object: T): T =>
     Object.fromEntries(
       Object.entries(object).map(([field, value]) => [
         field,
-        isReading(value) ? aged(value, field === 'ingressProbe' ? AGE.ingressProbe : AGE.look, seen.now) : value,
+        isReading(value)
+          ? aged(value, field === 'ingressProbe' ? MAX_AGE.ingressProbe : MAX_AGE.observation, observed.now)
+          : value,
       ]),
     ) as T;
-  const nodes = seen.nodes.map(fresh);
+  const nodes = observed.nodes.map(fresh);
   return {
-    ...seen,
-    organizations: seen.organizations.map(fresh),
+    ...observed,
+    organizations: observed.organizations.map(fresh),
     nodes,
-    tesseras: seen.tesseras.map((tessera) => ({ ...fresh(tessera), pods: tessera.pods.map(fresh) })),
-    signers: seen.signers.map((signer) => ({ ...fresh(signer), gateways: signer.gateways.map(fresh) })),
-    cluster: fresh(seen.cluster),
+    tesseras: observed.tesseras.map((tessera) => ({ ...fresh(tessera), pods: tessera.pods.map(fresh) })),
+    signers: observed.signers.map((signer) => ({ ...fresh(signer), gateways: signer.gateways.map(fresh) })),
+    cluster: fresh(observed.cluster),
   };
 }
 

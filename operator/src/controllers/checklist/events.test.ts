@@ -1,7 +1,7 @@
 import type { ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 import { expect, it } from 'vitest';
 import { eventsOf } from './events.ts';
-import type { Turn } from './report.ts';
+import type { VerdictChange } from './report.ts';
 
 const scope = (verdict: ScopeVerdict['verdict'], change: Partial<ScopeVerdict> = {}): ScopeVerdict => ({
   kind: 'QuorumNode',
@@ -13,9 +13,14 @@ const scope = (verdict: ScopeVerdict['verdict'], change: Partial<ScopeVerdict> =
   maxAgeSeconds: 60,
   ...change,
 });
-const failed: Turn = { id: 'host.dos', from: 'Pass', to: 'Fail', scope: scope('Fail', { remedy: 'Do this.' }) };
+const failed: VerdictChange = {
+  id: 'host.dos',
+  from: 'Pass',
+  to: 'Fail',
+  scope: scope('Fail', { remedy: 'Do this.' }),
+};
 const document = scope('Attested', { kind: 'Document', name: 'joining' });
-const attested: Turn = { id: 'consortium.documents', from: 'NotApplicable', to: 'Attested', scope: document };
+const attested: VerdictChange = { id: 'consortium.documents', from: 'NotApplicable', to: 'Attested', scope: document };
 
 it('each verdict change has an event with the control, both verdicts, the reason and the remedy', () => {
   expect(eventsOf([failed, attested])).toEqual([

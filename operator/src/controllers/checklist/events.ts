@@ -2,15 +2,15 @@ import type { ScopeVerdict } from '@quorum-operator/common/api/checklist-report.
 import { checklistReasons } from '../../domain/reasons/checklist.ts';
 import type { EventNote } from '../../runtime/events.ts';
 import { listed } from './control.ts';
-import type { Turn } from './report.ts';
+import type { VerdictChange } from './report.ts';
 
 /**
  * Above this many verdict changes in one round, a single event summarizes them. A new network, an operator upgrade or a
  * lost host changes dozens, and the report has the details.
  */
-const MOST = 10;
+const MAX_EVENTS = 10;
 
-export interface Told {
+export interface ChecklistEvent {
   /** The event's object. Absent for the whole consortium. */
   readonly scope?: ScopeVerdict;
   readonly note: EventNote;
@@ -19,34 +19,34 @@ export interface Told {
 /**
  * Builds the events for one round's verdict changes. Failures are counted separately, so that passes do not hide them.
  */
-export function eventsOf(turns: readonly Turn[]): Told[] {
-  const failed = turns.filter(isFailure);
-  const others = turns.filter((turn) => !isFailure(turn));
-  return [failed, others].flatMap((some) => (some.length > MOST ? [together(some)] : some.map(alone)));
+export function eventsOf(changes: readonly VerdictChange[]): ChecklistEvent[] {
+  const failed = changes.filter(isFailure);
+  const others = changes.filter((change) => !isFailure(change));
+  return [failed, others].flatMap((some) => (some.length > MAX_EVENTS ? [summaryEvent(some)] : some.map(singleEvent)));
 }
 
-function isFailure({ scope }: Turn): boolean {
+function isFailure({ scope }: VerdictChange): boolean {
   return scope.verdict === 'Fail';
 }
 
-function alone(turn: Turn): Told {
-  const { id, from, to, scope } = turn;
-  const remedy = scope.remedy === undefined || !isFailure(turn) ? '' : `. ${scope.remedy}`;
+function singleEvent(change: VerdictChange): ChecklistEvent {
+  const { id, from, to, scope } = change;
+  const remedy = scope.remedy === undefined || !isFailure(change) ? '' : `. ${scope.remedy}`;
   return {
     scope,
-    note: noteOf(turn, `${id}${partOf(scope)}: ${scope.reason} (changed from ${from} to ${to})${remedy}`),
+    note: noteOf(change, `${id}${partOf(scope)}: ${scope.reason} (changed from ${from} to ${to})${remedy}`),
   };
 }
 
-function together(turns: readonly Turn[]): Told {
-  const alike = Map.groupBy(turns, ({ id, from, to }) => `${id} from ${from} to ${to}`);
+function summaryEvent(changes: readonly VerdictChange[]): ChecklistEvent {
+  const alike = Map.groupBy(changes, ({ id, from, to }) => `${id} from ${from} to ${to}`);
   const shown = [...alike].map(([what, of]) => (of.length === 1 ? what : `${what} (${of.length})`));
-  const message = `${turns.length} verdicts changed: ${listed(shown, 20)}. The ChecklistReport has the objects and reasons.`;
-  return { note: noteOf(turns[0]!, message) };
+  const message = `${changes.length} verdicts changed: ${listed(shown, 20)}. The ChecklistReport has the objects and reasons.`;
+  return { note: noteOf(changes[0]!, message) };
 }
 
-function noteOf(turn: Turn, message: string): EventNote {
-  return isFailure(turn)
+function noteOf(change: VerdictChange, message: string): EventNote {
+  return isFailure(change)
     ? { type: 'Warning', reason: checklistReasons.ControlFailed, message, action: 'Check' }
     : { type: 'Normal', reason: checklistReasons.ControlPassed, message, action: 'Check' };
 }

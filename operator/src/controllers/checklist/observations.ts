@@ -14,7 +14,7 @@ import type { Reading } from '../../domain/backup/looks.ts';
 export type Declared<T> = Omit<T, 'status'>;
 
 /** One container of a running pod, as the kubelet reports it. */
-export interface ContainerSeen {
+export interface ContainerObservation {
   readonly name: string;
   /** The image in the pod spec. */
   readonly image: string;
@@ -26,7 +26,7 @@ export interface ContainerSeen {
 }
 
 /** A pod as the API server has it now, after admission and scheduling. */
-export interface PodSeen {
+export interface PodObservation {
   readonly name: string;
   readonly uid: string;
   readonly ready: boolean;
@@ -40,7 +40,7 @@ export interface PodSeen {
   readonly kubeNode?: string;
   readonly address?: string;
   readonly qosClass?: string;
-  readonly containers: readonly ContainerSeen[];
+  readonly containers: readonly ContainerObservation[];
   /** Names of ephemeral (debug) containers. */
   readonly ephemeral: readonly string[];
   /** Names of Secrets that are mounted or read as variables. */
@@ -54,14 +54,14 @@ export interface PodSeen {
   readonly mounts: readonly { readonly path: string; readonly from: string; readonly readOnly: boolean }[];
 }
 
-export interface MachineSeen {
+export interface KubeNodeObservation {
   readonly name: string;
   readonly region?: string;
   readonly zone?: string;
 }
 
 /** Location of a pod's volume. `regions` is empty for a volume that is not bound to a region. */
-export interface VolumeSeen {
+export interface VolumeObservation {
   readonly claim: string;
   readonly volume?: string;
   readonly regions: readonly string[];
@@ -72,25 +72,25 @@ export interface VolumeSeen {
 }
 
 /** Outcome of a connection: `open` if accepted, `closed` if refused, `filtered` if there was no response. */
-export type Reach = 'open' | 'closed' | 'filtered';
+export type ConnectionOutcome = 'open' | 'closed' | 'filtered';
 
-export interface ReachSeen {
+export interface ConnectionObservation {
   /** The target in words, such as `8443 of alpha-member`. */
   readonly what: string;
   readonly target: string;
   readonly port: number;
-  readonly outcome: Reach;
+  readonly outcome: ConnectionOutcome;
   /** A policy allows this connection. If it is dropped too, blocked connections prove nothing. */
   readonly listed?: true;
 }
 
 /** Result of an ingress probe from an unlisted pod. */
-export interface OutsiderSeen {
+export interface IngressProbeObservation {
   /** Name and namespace of the probe pod. */
   readonly from: string;
   /** A connection that must succeed, to prove that the probe pod has a network. */
-  readonly control: ReachSeen;
-  readonly tries: readonly ReachSeen[];
+  readonly control: ConnectionObservation;
+  readonly tries: readonly ConnectionObservation[];
 }
 
 /** A connection that succeeded although a NetworkPolicy forbids it, in any consortium of the cluster. */
@@ -101,37 +101,37 @@ export interface PolicyBreach {
 }
 
 /** Scraped metric values by series. A key is `name{labels}`, exactly as the gateway writes it. */
-export type MetricsSeen = ReadonlyMap<string, number>;
+export type MetricsObservation = ReadonlyMap<string, number>;
 
 /** A gateway, in a node's pod or in a signer's own pod. */
-export interface DoorSeen {
+export interface GatewayObservation {
   readonly name: string;
   readonly evidence?: Reading<Evidence>;
   readonly status?: Reading<NodeStatus>;
-  readonly metrics?: Reading<MetricsSeen>;
-  readonly pod?: Reading<PodSeen>;
+  readonly metrics?: Reading<MetricsObservation>;
+  readonly pod?: Reading<PodObservation>;
 }
 
-export interface NodeSeen extends DoorSeen {
+export interface NodeObservation extends GatewayObservation {
   readonly kind: 'QuorumNode';
   readonly namespace: string;
   readonly organization: string;
   readonly declared: Declared<QuorumNode>;
-  readonly volumes?: Reading<readonly VolumeSeen[]>;
+  readonly volumes?: Reading<readonly VolumeObservation[]>;
   /** Connections from this pod to forbidden destinations and to some allowed ones. */
-  readonly egress?: Reading<readonly ReachSeen[]>;
+  readonly egress?: Reading<readonly ConnectionObservation[]>;
   /** Connections to this pod from an unlisted pod. */
-  readonly ingressProbe?: Reading<OutsiderSeen>;
+  readonly ingressProbe?: Reading<IngressProbeObservation>;
 }
 
 /** A pod of a database that the operator does not run. */
-export interface DatabasePodSeen {
-  readonly pod: PodSeen;
-  readonly volumes: readonly VolumeSeen[];
+export interface DatabasePodObservation {
+  readonly pod: PodObservation;
+  readonly volumes: readonly VolumeObservation[];
 }
 
 /** One of the credentials with which a Tessera logs in to its vault. */
-export interface CredentialSeen {
+export interface CredentialObservation {
   /** The credential in words, such as `roleId of Secret demo-alpha/vault-login`. */
   readonly what: string;
   /** Equal for equal values. Does not reveal the value. */
@@ -139,7 +139,7 @@ export interface CredentialSeen {
 }
 
 /** A key that a Tessera should serve. */
-export interface KeySeen {
+export interface KeyObservation {
   readonly name: string;
   /** Base64. Absent if the key's Secret is missing or contains no key. */
   readonly publicKey?: string;
@@ -148,106 +148,106 @@ export interface KeySeen {
 }
 
 /** Tessera's status, as reported by the Tessera sidecar. */
-export interface ManagerStatus {
+export interface TesseraStatusObservation {
   readonly reachable: boolean;
   readonly version?: string;
   readonly publicKeys?: readonly string[];
 }
 
 /** One pod of a resource. */
-export interface ReplicaSeen {
+export interface ReplicaObservation {
   readonly name: string;
-  readonly pod?: Reading<PodSeen>;
+  readonly pod?: Reading<PodObservation>;
   readonly evidence?: Reading<Evidence>;
 }
 
-export interface ManagerPodSeen extends ReplicaSeen {
-  readonly volumes?: Reading<readonly VolumeSeen[]>;
-  readonly status?: Reading<ManagerStatus>;
-  readonly egress?: Reading<readonly ReachSeen[]>;
-  readonly ingressProbe?: Reading<OutsiderSeen>;
+export interface TesseraPodObservation extends ReplicaObservation {
+  readonly volumes?: Reading<readonly VolumeObservation[]>;
+  readonly status?: Reading<TesseraStatusObservation>;
+  readonly egress?: Reading<readonly ConnectionObservation[]>;
+  readonly ingressProbe?: Reading<IngressProbeObservation>;
 }
 
-export interface TesseraSeen {
+export interface TesseraObservation {
   readonly kind: 'TesseraNode';
   readonly namespace: string;
   readonly name: string;
   readonly organization: string;
   readonly declared: Declared<TesseraNode>;
   /** The pods that `spec.replicas` calls for, even if missing, and any other running pod of this Tessera. */
-  readonly pods: readonly ManagerPodSeen[];
+  readonly pods: readonly TesseraPodObservation[];
   /** Pods of the payload database. Absent if the operator cannot observe them. */
-  readonly database?: Reading<readonly DatabasePodSeen[]>;
+  readonly database?: Reading<readonly DatabasePodObservation[]>;
   /** Credentials for the vaults of its keys. Absent without a vault. */
-  readonly credentials?: Reading<readonly CredentialSeen[]>;
+  readonly credentials?: Reading<readonly CredentialObservation[]>;
   /** Keys in the order of `spec.keys`, with each entry's newest generation first. */
-  readonly keys?: Reading<readonly KeySeen[]>;
+  readonly keys?: Reading<readonly KeyObservation[]>;
   /** Secrets and ConfigMaps that still contain a plaintext private key that was moved or is no longer declared. */
   readonly leftKeys?: Reading<readonly string[]>;
   /** Backups in Tessera's namespace, if that differs from the organization's. */
-  readonly backups?: Reading<readonly BackupSeen[]>;
+  readonly backups?: Reading<readonly BackupObservation[]>;
 }
 
-export interface SignerSeen {
+export interface SignerObservation {
   readonly kind: 'HsmSigner';
   readonly namespace: string;
   readonly name: string;
   readonly organization: string;
   readonly declared: Declared<HsmSigner>;
   /** Gateways that sign for this signer. */
-  readonly gateways: readonly DoorSeen[];
+  readonly gateways: readonly GatewayObservation[];
   /** Number of gateways omitted from the list because their pods are starting or stopping. */
   readonly restarting?: number;
   /** Pods of an external database, if the operator can observe them. */
-  readonly database?: Reading<readonly DatabasePodSeen[]>;
+  readonly database?: Reading<readonly DatabasePodObservation[]>;
   /** The pod of the database that the operator runs, in Development. */
-  readonly databasePod?: Reading<PodSeen>;
-  readonly databaseVolumes?: Reading<readonly VolumeSeen[]>;
+  readonly databasePod?: Reading<PodObservation>;
+  readonly databaseVolumes?: Reading<readonly VolumeObservation[]>;
 }
 
-export interface BackupSeen {
+export interface BackupObservation {
   /** Name of the QuorumBackup. */
   readonly name: string;
   /** Contents of the destination, as reported by the destination check Job. */
   readonly store?: Reading<StoreFindings>;
 }
 
-export interface OrganizationSeen {
+export interface OrganizationObservation {
   readonly kind: 'Organization';
   readonly namespace: string;
   readonly name: string;
   readonly organization: string;
   readonly declared: Consortium['spec']['organizations'][number];
-  readonly backups?: Reading<readonly BackupSeen[]>;
+  readonly backups?: Reading<readonly BackupObservation[]>;
 }
 
 /** The API server's response to a test `exec` request that it must refuse. No command runs. */
-export interface RefusalSeen {
+export interface RefusalObservation {
   readonly what: string;
   readonly refused: boolean;
   readonly answer: string;
 }
 
 /** A sensor or collector pod on a Kubernetes node. */
-export interface SensorSeen {
+export interface HostAgentObservation {
   readonly name: string;
   readonly kubeNode: string;
   readonly ready: boolean;
 }
 
 /** Cluster-wide observations. */
-export interface ClusterSeen {
-  readonly kubeNodes?: Reading<readonly MachineSeen[]>;
-  readonly remoteManagement?: Reading<readonly RefusalSeen[]>;
+export interface ClusterObservation {
+  readonly kubeNodes?: Reading<readonly KubeNodeObservation[]>;
+  readonly remoteManagement?: Reading<readonly RefusalObservation[]>;
   /** The value is undefined if the Helm values configure none. The same holds for `collectors`. */
-  readonly sensors?: Reading<readonly SensorSeen[] | undefined>;
-  readonly collectors?: Reading<readonly SensorSeen[] | undefined>;
+  readonly sensors?: Reading<readonly HostAgentObservation[] | undefined>;
+  readonly collectors?: Reading<readonly HostAgentObservation[] | undefined>;
   /** Names of the installed alerts. The value is undefined if the PrometheusRule does not exist. */
   readonly alerts?: Reading<readonly string[] | undefined>;
 }
 
 /** A required governance document. */
-export interface DocumentSeen {
+export interface DocumentObservation {
   readonly kind: 'Document';
   readonly namespace: '';
   /** The key in `spec.documents`. */
@@ -257,7 +257,7 @@ export interface DocumentSeen {
   readonly declared: NonNullable<Consortium['spec']['documents']>['joining'];
 }
 
-export interface ConsortiumSeen {
+export interface ConsortiumObservation {
   readonly kind: 'Consortium';
   readonly namespace: '';
   readonly name: string;
@@ -265,27 +265,27 @@ export interface ConsortiumSeen {
 }
 
 /** All observations of one consortium at one time. */
-export interface Seen {
+export interface Observations {
   /** The newest breach since the operator started. */
   readonly policyBreach?: PolicyBreach | undefined;
   readonly now: Date;
-  readonly consortium: ConsortiumSeen;
-  readonly organizations: readonly OrganizationSeen[];
-  readonly nodes: readonly NodeSeen[];
+  readonly consortium: ConsortiumObservation;
+  readonly organizations: readonly OrganizationObservation[];
+  readonly nodes: readonly NodeObservation[];
   /** Pods of deleted nodes. They are no longer queried, but geth keeps its peers until it exits. */
   readonly leaving: readonly string[];
-  readonly tesseras: readonly TesseraSeen[];
-  readonly signers: readonly SignerSeen[];
-  readonly cluster: ClusterSeen;
+  readonly tesseras: readonly TesseraObservation[];
+  readonly signers: readonly SignerObservation[];
+  readonly cluster: ClusterObservation;
 }
 
 export interface SubjectOf {
-  Consortium: ConsortiumSeen;
-  Document: DocumentSeen;
-  Organization: OrganizationSeen;
-  QuorumNode: NodeSeen;
-  TesseraNode: TesseraSeen;
-  HsmSigner: SignerSeen;
+  Consortium: ConsortiumObservation;
+  Document: DocumentObservation;
+  Organization: OrganizationObservation;
+  QuorumNode: NodeObservation;
+  TesseraNode: TesseraObservation;
+  HsmSigner: SignerObservation;
 }
 
 export type Subject = SubjectOf[keyof SubjectOf];

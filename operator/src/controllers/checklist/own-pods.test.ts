@@ -1,15 +1,15 @@
 /** Tests that pod controls cover every pod of a Tessera, and of a signer with its own pods. */
 import { describe, expect, it } from 'vitest';
-import { breakWorld } from '../../../test/checklist/broken-testing.ts';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';
-import type { DoorSeen, Seen } from './observations.ts';
+import type { GatewayObservation, Observations } from './observations.ts';
 import { reportOf, withPending } from './report.ts';
 
 type Field<T> = { -readonly [K in keyof T]: T[K] };
-const rowsAt = (seen: Seen, id: string, name: string) =>
-  evaluate(seen).flatMap(({ control, name: of, verdict }) => (control.id === id && of === name ? [verdict] : []));
+const rowsAt = (observed: Observations, id: string, name: string) =>
+  evaluate(observed).flatMap(({ control, name: of, verdict }) => (control.id === id && of === name ? [verdict] : []));
 /** Copies a reading with some fields changed. */
 const changed = <T>(reading: unknown, change: object): T => {
   const { at, value } = structuredClone(reading) as { at: Date; value: object };
@@ -18,15 +18,15 @@ const changed = <T>(reading: unknown, change: object): T => {
 const OF_PODS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps', 'logs.centralized'];
 
 /** Builds a signer with two gateway pods. `change` modifies the second. */
-function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
-  const seen = goodWorld();
-  const [signer] = seen.signers;
+function own(change: (gateway: Field<GatewayObservation>) => void = () => undefined): Observations {
+  const observed = passingObservations();
+  const [signer] = observed.signers;
   const gateways = ['alpha-signer-1', 'alpha-signer-2'].map((name, index) => {
-    const { evidence, status, metrics, pod } = structuredClone(seen.nodes[0]!);
-    const [, door] = (evidence as unknown as { value: { processes: unknown[] } }).value.processes;
-    const made: Field<DoorSeen> = {
+    const { evidence, status, metrics, pod } = structuredClone(observed.nodes[0]!);
+    const [, gateway] = (evidence as unknown as { value: { processes: unknown[] } }).value.processes;
+    const made: Field<GatewayObservation> = {
       name,
-      evidence: changed(evidence, { processes: [door] }),
+      evidence: changed(evidence, { processes: [gateway] }),
       status: status!,
       metrics: metrics!,
       pod: changed(pod, { containers: [{ name: 'door', image: 'x', running: true }] }),
@@ -35,12 +35,12 @@ function own(change: (door: Field<DoorSeen>) => void = () => undefined): Seen {
     return made;
   });
   const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement: 'Deployment' as const } };
-  return { ...seen, signers: [{ ...signer!, declared, gateways }] };
+  return { ...observed, signers: [{ ...signer!, declared, gateways }] };
 }
 
 describe('a signer', () => {
   it.each(OF_PODS)('has a row for %s only when it has its own pods', (id) => {
-    expect(rowsAt(goodWorld(), id, 'alpha-signer')).toEqual([]);
+    expect(rowsAt(passingObservations(), id, 'alpha-signer')).toEqual([]);
     const [verdict, ...more] = rowsAt(own(), id, 'alpha-signer');
     expect(more).toEqual([]);
     // Log delivery needs an attestation.
@@ -48,33 +48,33 @@ describe('a signer', () => {
     expect(verdict).toMatchObject({ verdict: holds, evidence: expect.stringContaining('alpha-signer-2') });
   });
 
-  it.each<[string, RegExp, (door: Field<DoorSeen>) => void]>([
+  it.each<[string, RegExp, (gateway: Field<GatewayObservation>) => void]>([
     [
       'host.hardened',
       /unexpected/,
-      (door) => {
-        door.evidence = changed(door.evidence, { others: [{ pid: 4, uid: 0, program: 'sh' }] });
+      (gateway) => {
+        gateway.evidence = changed(gateway.evidence, { others: [{ pid: 4, uid: 0, program: 'sh' }] });
       },
     ],
     [
       'host.hids',
       /no .*sensor/,
-      (door) => {
-        door.pod = changed(door.pod, { kubeNode: 'another' });
+      (gateway) => {
+        gateway.pod = changed(gateway.pod, { kubeNode: 'another' });
       },
     ],
     [
       'client.tls',
       /test.*gateway/,
-      (door) => {
-        door.evidence = changed(door.evidence, { listeners: [] });
+      (gateway) => {
+        gateway.evidence = changed(gateway.evidence, { listeners: [] });
       },
     ],
     [
       'tessera.core-dumps',
       /no process.*door/,
-      (door) => {
-        door.evidence = changed(door.evidence, { missing: ['door'] });
+      (gateway) => {
+        gateway.evidence = changed(gateway.evidence, { missing: ['door'] });
       },
     ],
   ])('fails %s when any of its pods fails', (id, reason, change) => {
@@ -90,8 +90,8 @@ describe('a signer', () => {
     ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', /self-test.*failed/],
     ['hsm.concurrent-account', 'metrics', 'absent', /metrics.*every pod/],
   ])('fails %s when one of two gateways fails', (id, path, value, reason) => {
-    const seen = own((door) => breakWorld(door, { path, value }));
-    expect(rowsAt(seen, id, 'alpha-signer')[0]).toMatchObject({
+    const observed = own((gateway) => injectFault(gateway, { path, value }));
+    expect(rowsAt(observed, id, 'alpha-signer')[0]).toMatchObject({
       verdict: 'Fail',
       reason: expect.stringMatching(reason),
       evidence: expect.stringContaining('alpha-signer-2'),
@@ -99,16 +99,18 @@ describe('a signer', () => {
   });
 
   it("reports one gateway's failure while another is still pending", () => {
-    const seen = own((door) => breakWorld(door, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }));
-    breakWorld(seen, { path: 'signers.0.gateways.0.evidence.door.selfTests', value: 'absent' });
-    const [verdict] = rowsAt(seen, 'hsm.low-s', 'alpha-signer');
+    const observed = own((gateway) =>
+      injectFault(gateway, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }),
+    );
+    injectFault(observed, { path: 'signers.0.gateways.0.evidence.door.selfTests', value: 'absent' });
+    const [verdict] = rowsAt(observed, 'hsm.low-s', 'alpha-signer');
     expect(verdict).toMatchObject({ reason: expect.stringMatching(/self-test.*failed/) });
     expect(verdict!.pending).toBeUndefined();
   });
 
   it('fails the pod controls when it has no pods', () => {
-    const seen = own();
-    const gone = { ...seen, signers: [{ ...seen.signers[0]!, gateways: [] }] };
+    const observed = own();
+    const gone = { ...observed, signers: [{ ...observed.signers[0]!, gateways: [] }] };
     for (const id of OF_PODS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
   });
 });
@@ -116,14 +118,14 @@ describe('a signer', () => {
 type Change = readonly [path: string, value: string];
 
 /** Builds a Tessera with two pods, and injects the changes into the second. */
-function twoPods(...changes: readonly Change[]): Seen {
-  const seen = goodWorld();
-  const [tessera] = seen.tesseras;
+function twoPods(...changes: readonly Change[]): Observations {
+  const observed = passingObservations();
+  const [tessera] = observed.tesseras;
   const [first] = tessera!.pods;
   const second = structuredClone({ ...first!, name: 'alpha-tessera-1' });
   Object.assign((second.pod as unknown as { value: object }).value, { name: 'alpha-tessera-1' });
-  for (const [path, value] of changes) breakWorld(second, { path, value });
-  return { ...seen, tesseras: [{ ...tessera!, pods: [first!, second] }] };
+  for (const [path, value] of changes) injectFault(second, { path, value });
+  return { ...observed, tesseras: [{ ...tessera!, pods: [first!, second] }] };
 }
 
 const accepted = '{"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}';
@@ -186,8 +188,8 @@ const NOT_OF_PODS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.al
 
 describe('a pod that is starting or stopping', () => {
   const ago = (seconds: number) => JSON.stringify(new Date(NOW.getTime() - seconds * 1000).toISOString());
-  const failing = (seen: Seen) =>
-    evaluate(seen).flatMap(({ control, verdict }) =>
+  const failing = (observed: Observations) =>
+    evaluate(observed).flatMap(({ control, verdict }) =>
       verdict.verdict === 'Fail' ? [`${control.id}${verdict.pending ? ' pending' : ''}`] : [],
     );
   const SILENT: readonly Change[] = [
@@ -238,14 +240,18 @@ describe('a pod that is starting or stopping', () => {
   });
 
   it('keeps the previous verdict until it expires when it is the only pod', () => {
-    const restart = (seconds: number): Seen => {
-      const seen = twoPods(['evidence.missing', '["tessera"]'], ['pod.kubeNode', 'absent'], ['pod.createdAt', ago(60)]);
-      const [tessera] = seen.tesseras;
+    const restart = (seconds: number): Observations => {
+      const observed = twoPods(
+        ['evidence.missing', '["tessera"]'],
+        ['pod.kubeNode', 'absent'],
+        ['pod.createdAt', ago(60)],
+      );
+      const [tessera] = observed.tesseras;
       const now = new Date(NOW.getTime() + seconds * 1000);
-      return { ...seen, now, tesseras: [{ ...tessera!, pods: [tessera!.pods[1]!] }] };
+      return { ...observed, now, tesseras: [{ ...tessera!, pods: [tessera!.pods[1]!] }] };
     };
-    const before = reportOf(evaluate(goodWorld()), NOW);
-    const told = (seconds: number, id: string, of: string) =>
+    const before = reportOf(evaluate(passingObservations()), NOW);
+    const verdictAt = (seconds: number, id: string, of: string) =>
       withPending(evaluate(restart(seconds)), before, restart(seconds).now).find(
         ({ control, name }) => control.id === id && name === of,
       )?.verdict.verdict;
@@ -253,16 +259,16 @@ describe('a pod that is starting or stopping', () => {
       ['tessera.core-dumps', 'alpha-tessera'],
       ['host.isolation', 'alpha-validator'],
     ] as const) {
-      expect(told(20, id, of), id).toBe('Pass');
-      expect(told(70, id, of), id).toBe('Fail');
+      expect(verdictAt(20, id, of), id).toBe('Pass');
+      expect(verdictAt(70, id, of), id).toBe('Fail');
     }
   });
 
   it('does not count as a missing gateway of a signer', () => {
-    const restarting = own((door) => {
-      door.pod = changed(door.pod, { createdAt: JSON.parse(ago(30)) as string });
-      delete door.status;
-      delete door.metrics;
+    const restarting = own((gateway) => {
+      gateway.pod = changed(gateway.pod, { createdAt: JSON.parse(ago(30)) as string });
+      delete gateway.status;
+      delete gateway.metrics;
     });
     expect(rowsAt(restarting, 'hsm.any-node', 'alpha-signer')[0]).toMatchObject({
       verdict: 'Pass',

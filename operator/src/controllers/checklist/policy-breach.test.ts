@@ -5,20 +5,20 @@ import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
-import { AGE } from './control.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
+import { MAX_AGE } from './control.ts';
 import { Checklist } from './controller.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';
-import type { Seen } from './observations.ts';
-import { Outsider } from './observe/outsider.ts';
+import type { Observations } from './observations.ts';
+import { IngressProbe } from './observe/outsider.ts';
 import { withPods } from './observe/reaches.ts';
 import { reportOf, withPending } from './report.ts';
 
 /**
  * Builds fresh observations of a healthy consortium, without probe results. Each name gets its own namespaces and UIDs.
  */
-function world(name: string, now: Date): Seen {
+function observations(name: string, now: Date): Observations {
   const copy = (value: unknown, field = ''): unknown => {
     if (value instanceof Date) return field === 'at' || field === 'now' ? now : value;
     if (field === 'uid' || field === 'namespace') return `${name}-${value}`;
@@ -27,13 +27,13 @@ function world(name: string, now: Date): Seen {
     const fields = Object.entries(value).filter(([key]) => key !== 'egress' && key !== 'ingressProbe');
     return Object.fromEntries(fields.map(([key, item]) => [key, copy(item, key)]));
   };
-  const seen = copy(goodWorld()) as Seen;
-  return { ...seen, consortium: { ...seen.consortium, name } };
+  const observed = copy(passingObservations()) as Observations;
+  return { ...observed, consortium: { ...observed.consortium, name } };
 }
 
 /** Builds the cached pod for an observed one. */
-function cachedPod(seen: Seen, { name }: Key): Pod | undefined {
-  const pod = withPods(seen).find((one) => one.pod.name === name)?.pod;
+function cachedPod(observed: Observations, { name }: Key): Pod | undefined {
+  const pod = withPods(observed).find((one) => one.pod.name === name)?.pod;
   const status = { podIP: pod?.address, conditions: [{ type: 'Ready', status: 'True' }] };
   return pod && { apiVersion: 'v1', kind: 'Pod', metadata: { name, uid: pod.uid }, spec: { containers: [] }, status };
 }
@@ -42,7 +42,7 @@ function cachedPod(seen: Seen, { name }: Key): Pod | undefined {
 function simulatedCluster() {
   let now = NOW.getTime();
   let current = '';
-  let seen: Seen;
+  let observed: Observations;
   const reports = new Map<string, ChecklistReport>();
   const results = new Map<string, string>();
   const cluster = {
@@ -64,15 +64,19 @@ function simulatedCluster() {
       for (let round = 0; round < count; round += 1) {
         for (current of ['demo', 'other']) {
           now += 10_000;
-          seen = world(current, new Date(now));
+          observed = observations(current, new Date(now));
           const metadata = { name: current };
-          asked = current === 'demo' ? annotations : {};
-          await checklist.look({ metadata, spec: { organizations: [] }, status: { observedGeneration: 1 } } as never);
+          requested = current === 'demo' ? annotations : {};
+          await checklist.reconcile({
+            metadata,
+            spec: { organizations: [] },
+            status: { observedGeneration: 1 },
+          } as never);
         }
       }
     },
   };
-  let asked = {};
+  let requested = {};
   const client = {
     metrics: { registry: new Registry() },
     get: async (_: ResourceType, { name }: Key) => reports.get(name),
@@ -86,22 +90,22 @@ function simulatedCluster() {
       results.set(current, JSON.stringify({ open, closed: [] }));
     },
     list: async (type: ResourceType) => {
-      if (type !== PODS) return { items: [{ metadata: { name: JSON.stringify(asked) } }] };
+      if (type !== PODS) return { items: [{ metadata: { name: JSON.stringify(requested) } }] };
       const state = { terminated: { message: results.get(current) } };
       return { items: [{ metadata: { name: 'probe' }, status: { containerStatuses: [{ state }] } }] };
     },
   };
-  const doors = {
+  const gateways = {
     reach: async (_: unknown, targets: { address: string; port: number }[]) =>
       targets.map((target) => ({ ...target, outcome: cluster.egressOpen.includes(current) ? 'open' : 'closed' })),
   };
   const deps = {
     client,
-    doors,
+    gateways,
     informers: {
       isFollowing: () => true,
       of: (type: ResourceType) => ({
-        get: (key: Key) => (type === PODS ? cachedPod(seen, key) : { metadata: {}, data: { 'ca.crt': 'ca' } }),
+        get: (key: Key) => (type === PODS ? cachedPod(observed, key) : { metadata: {}, data: { 'ca.crt': 'ca' } }),
       }),
     },
     config: { namespace: 'system', sidecarImage: 'sidecar' },
@@ -114,9 +118,9 @@ function simulatedCluster() {
     onEnforcementChange: () => {
       cluster.wakeUps += 1;
     },
-    observe: async () => seen,
+    observe: async () => observed,
     // A Job's result arrives in the next round, so that the test can read the report in between.
-    ingressProbe: new Outsider(deps as never, 0),
+    ingressProbe: new IngressProbe(deps as never, 0),
   });
   return cluster;
 }
@@ -185,22 +189,22 @@ it('a connection that keeps opening and closing does not start a Job every round
 });
 
 it('a breach invalidates earlier vault probes and the verdicts kept for new pods', () => {
-  const seen = structuredClone(goodWorld());
-  const [tessera] = seen.tesseras;
+  const observed = structuredClone(passingObservations());
+  const [tessera] = observed.tesseras;
   const vault = { hashicorp: { url: 'https://vault.example:8200', secretEngine: 'e', secretName: 's' } };
   Object.assign(tessera!.declared.spec, { keys: [{ name: 'k', vault }] });
   const { value } = tessera!.pods[0]!.ingressProbe as unknown as { value: { tries: object[] } };
   value.tries.push({ what: 'vault', target: 'vault.example', port: 8200, outcome: 'filtered' });
-  const controls = CONTROLS.filter(({ restsOnPolicies }) => restsOnPolicies);
+  const controls = CONTROLS.filter(({ dependsOnPolicies }) => dependsOnPolicies);
   const slowProbes = CONTROLS.filter(
-    ({ id, maxAgeSeconds }) => maxAgeSeconds === AGE.ingressProbe && !/backup/.test(id),
+    ({ id, maxAgeSeconds }) => maxAgeSeconds === MAX_AGE.ingressProbe && !/backup/.test(id),
   );
   expect(controls).toEqual(slowProbes);
-  const before = reportOf(evaluate(seen, controls), NOW);
+  const before = reportOf(evaluate(observed, controls), NOW);
   expect(before.controls.find(({ id }) => id === 'tessera.vault-isolated')?.scopes[0]?.verdict).toBe('Pass');
 
   const policyBreach = { at: new Date(NOW.getTime() + 1), what: 'a pod reaches the API server' };
-  const nodes = seen.nodes.map(({ ingressProbe: _, ...node }) => node);
-  const rows = withPending(evaluate({ ...seen, nodes, policyBreach }, controls), before, NOW, policyBreach.at);
+  const nodes = observed.nodes.map(({ ingressProbe: _, ...node }) => node);
+  const rows = withPending(evaluate({ ...observed, nodes, policyBreach }, controls), before, NOW, policyBreach.at);
   expect(rows.filter(({ verdict }) => verdict.verdict !== 'Fail')).toEqual([]);
 });

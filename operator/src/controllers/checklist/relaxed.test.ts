@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { breakWorld } from '../../../test/checklist/broken-testing.ts';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate, type Row } from './evaluate.ts';
-import type { Seen } from './observations.ts';
+import type { Observations } from './observations.ts';
 import { RELAXED } from './relaxed.ts';
-import { reportOf, statusOf, turnsOf, withPending } from './report.ts';
+import { reportOf, statusOf, verdictChanges, withPending } from './report.ts';
 import { withChecklist } from './status.ts';
 
 type Environment = 'Development' | 'Production';
@@ -29,27 +29,27 @@ tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
 signers.0.declared.spec.database | {"embedded":{}}
 `;
 
-function tryOut(environment: Environment, ...more: readonly { path: string; value: string }[]): Seen {
-  const world = structuredClone(goodWorld());
+function tryOut(environment: Environment, ...more: readonly { path: string; value: string }[]): Observations {
+  const observations = structuredClone(passingObservations());
   const changes = LEFT_OUT.trim()
     .split('\n')
     .map((line) => line.split(' | '))
     .map(([path = '', value = '']) => ({ path, value }));
-  for (const change of [...changes, ...more]) breakWorld(world, change);
-  Object.assign(world.consortium.declared.spec, { environment });
+  for (const change of [...changes, ...more]) injectFault(observations, change);
+  Object.assign(observations.consortium.declared.spec, { environment });
   const none = { at: NOW, value: undefined };
-  return { ...world, cluster: { ...world.cluster, sensors: none, collectors: none, alerts: none } };
+  return { ...observations, cluster: { ...observations.cluster, sensors: none, collectors: none, alerts: none } };
 }
 
 /** Moves the observations to a time when no GoQuorum release is supported. */
-function unsupported(world: Seen): Seen {
+function unsupported(observations: Observations): Observations {
   const later = (value: unknown): unknown => {
     if (value instanceof Date) return new Date(value.getTime() + 60 * 86_400_000);
     if (value instanceof Map || typeof value !== 'object' || value === null) return value;
     if (Array.isArray(value)) return value.map(later);
     return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, later(child)]));
   };
-  return later(world) as Seen;
+  return later(observations) as Observations;
 }
 
 const failing = (rows: readonly Row[]) => rows.filter(({ verdict }) => verdict.verdict === 'Fail');
@@ -66,14 +66,14 @@ it('the same omissions fail in both environments, and are all marked relaxed in 
 });
 
 it('each relaxed requirement lists the controls that fail without it', () => {
-  const [saidNothing, backedUpNothing] = [structuredClone(goodWorld()), structuredClone(goodWorld())];
-  breakWorld(saidNothing, { path: 'consortium.declared.spec.attestations', value: '[]' });
-  breakWorld(saidNothing, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
+  const [unattested, withoutBackups] = [structuredClone(passingObservations()), structuredClone(passingObservations())];
+  injectFault(unattested, { path: 'consortium.declared.spec.attestations', value: '[]' });
+  injectFault(unattested, { path: 'tesseras.0.declared.spec.database', value: '{"postgres":{"host":"db.example"}}' });
   // A vault key has no creation time.
-  breakWorld(saidNothing, { path: 'tesseras.0.keys.0.createdAt', value: 'absent' });
-  breakWorld(backedUpNothing, { path: 'organizations.*.backups', value: '[]' });
-  const rows = [tryOut('Production'), saidNothing, unsupported(saidNothing), backedUpNothing].flatMap((world) =>
-    evaluate(world),
+  injectFault(unattested, { path: 'tesseras.0.keys.0.createdAt', value: 'absent' });
+  injectFault(withoutBackups, { path: 'organizations.*.backups', value: '[]' });
+  const rows = [tryOut('Production'), unattested, unsupported(unattested), withoutBackups].flatMap((observations) =>
+    evaluate(observations),
   );
   const lacking = (requirement: string) =>
     CONTROLS.map(({ id }) => id).filter((id) =>
@@ -98,13 +98,16 @@ describe('a real fault in Development', () => {
   });
 
   it('is reported for one of two pods while the other has a relaxed failure', () => {
-    const world = tryOut('Development', { path: 'tesseras.0.pods.0.pod.containers.0.image', value: '"tessera:1"' });
-    const [tessera] = world.tesseras;
+    const observations = tryOut('Development', {
+      path: 'tesseras.0.pods.0.pod.containers.0.image',
+      value: '"tessera:1"',
+    });
+    const [tessera] = observations.tesseras;
     const second = structuredClone({ ...tessera!.pods[0]!, name: 'second' });
     const pods = [tessera!.pods[0]!, second];
-    const twice = { ...world, tesseras: [{ ...tessera!, pods }] };
+    const twice = { ...observations, tesseras: [{ ...tessera!, pods }] };
     expect(faults(evaluate(twice))).toEqual([]);
-    breakWorld(twice, { path: 'tesseras.0.pods.1.pod.ephemeral', value: '["debugger"]' });
+    injectFault(twice, { path: 'tesseras.0.pods.1.pod.ephemeral', value: '["debugger"]' });
     expect(faults(evaluate(twice))).toContainEqual(expect.stringMatching(/^tessera\.immutable-upgrades: .*in place/));
   });
 
@@ -119,9 +122,9 @@ describe('a real fault in Development', () => {
     expect(message(rows)).toMatch(new RegExp(`^1 .*host\\.dos.* ${status.relaxed} `));
     expect(message(before)).toMatch(new RegExp(`^${statusOf(before).relaxed} .*Development`));
     const [quiet, broken] = [reportOf(before, NOW), reportOf(rows, NOW)];
-    expect(turnsOf(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);
+    expect(verdictChanges(quiet, broken)).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Fail' }]);
     // Repairing the fault leaves a relaxed Fail, which is not reported as a change.
-    expect(turnsOf(broken, quiet)).toEqual([]);
+    expect(verdictChanges(broken, quiet)).toEqual([]);
   });
 });
 

@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest';
-import { breakWorld } from '../../../test/checklist/broken-testing.ts';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate } from './evaluate.ts';
 import { Readings } from './observe/readings.ts';
 import { findRelease, isCurrent, RELEASES } from './patched.ts';
 import {
+  expandMergedRows,
+  hasSameVerdicts,
   overall,
   reportOf,
-  saysTheSame,
   statusOf,
   storable,
-  type Turn,
-  turnsOf,
-  whole,
+  type VerdictChange,
+  verdictChanges,
   withPending,
 } from './report.ts';
 import { withChecklist } from './status.ts';
 
 const later = (seconds: number) => new Date(NOW.getTime() + seconds * 1000);
 const report = (change: { path: string; value: string }[] = []) => {
-  const world = structuredClone(goodWorld());
-  for (const one of change) breakWorld(world, one);
-  return reportOf(evaluate(world), NOW);
+  const observations = structuredClone(passingObservations());
+  for (const one of change) injectFault(observations, one);
+  return reportOf(evaluate(observations), NOW);
 };
 
 describe('a report', () => {
@@ -35,28 +35,28 @@ describe('a report', () => {
 
   it('is unchanged when only times and numbers change, and changed when a reason does', () => {
     const moved = report([{ path: 'nodes.0.metrics quorum_node_block', value: '101' }]);
-    expect(saysTheSame(report(), { ...moved, generatedAt: later(60).toISOString() })).toBe(true);
-    expect(saysTheSame(report(), report([{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }]))).toBe(false);
-    expect(saysTheSame(undefined, report())).toBe(false);
+    expect(hasSameVerdicts(report(), { ...moved, generatedAt: later(60).toISOString() })).toBe(true);
+    expect(hasSameVerdicts(report(), report([{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }]))).toBe(false);
+    expect(hasSameVerdicts(undefined, report())).toBe(false);
   });
 
   it('records since when each row has had its verdict', () => {
-    const broken = evaluate(goodWorld());
+    const broken = evaluate(passingObservations());
     const first = report();
     const next = reportOf(broken, later(20), first);
     const since = (of: typeof first, id: string) => of.controls.find((control) => control.id === id)!.scopes[0]!.since;
     expect(since(next, 'host.dos')).toBe(NOW.toISOString());
-    const world = structuredClone(goodWorld());
-    breakWorld(world, { path: 'nodes.0.pod.qosClass', value: '"Burstable"' });
-    const turned = reportOf(evaluate(world), later(40), next);
+    const observations = structuredClone(passingObservations());
+    injectFault(observations, { path: 'nodes.0.pod.qosClass', value: '"Burstable"' });
+    const turned = reportOf(evaluate(observations), later(40), next);
     expect(since(turned, 'host.dos')).toBe(later(40).toISOString());
     expect(since(turned, 'host.hardened')).toBe(NOW.toISOString());
   });
 
   it("fits the API server's size limit for a thousand nodes by merging rows", () => {
-    const world = goodWorld();
-    const nodes = Array.from({ length: 1000 }, (_, index) => ({ ...world.nodes[0]!, name: `node-${index}` }));
-    const large = storable(reportOf(evaluate({ ...world, nodes }), NOW));
+    const observations = passingObservations();
+    const nodes = Array.from({ length: 1000 }, (_, index) => ({ ...observations.nodes[0]!, name: `node-${index}` }));
+    const large = storable(reportOf(evaluate({ ...observations, nodes }), NOW));
     expect(JSON.stringify(large).length).toBeLessThan(1_000_000);
     const { scopes } = large.controls.find(({ id }) => id === 'host.hardened')!;
     expect(scopes[0]).toMatchObject({
@@ -71,12 +71,14 @@ describe('verdict changes', () => {
   const broken = [{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }];
 
   it('are reported in both directions with their object', () => {
-    expect(turnsOf(report(), report(broken))).toMatchObject([
+    expect(verdictChanges(report(), report(broken))).toMatchObject([
       { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { kind: 'QuorumNode', name: 'alpha-validator' } },
     ]);
-    expect(turnsOf(report(broken), report())).toMatchObject([{ id: 'host.dos', from: 'relaxed Fail', to: 'Pass' }]);
-    expect(turnsOf(undefined, report(broken))).toEqual([]);
-    expect(turnsOf(report(), report())).toEqual([]);
+    expect(verdictChanges(report(broken), report())).toMatchObject([
+      { id: 'host.dos', from: 'relaxed Fail', to: 'Pass' },
+    ]);
+    expect(verdictChanges(undefined, report(broken))).toEqual([]);
+    expect(verdictChanges(report(), report())).toEqual([]);
   });
 
   it('are reported between verdicts other than Fail', () => {
@@ -85,12 +87,12 @@ describe('verdict changes', () => {
       { path: 'signers.0.gateways.*.status.signer.keys', value: '[]' },
       { path: 'signers.0.gateways.*.status.signer.replication', value: 'absent' },
     ]);
-    const told = ({ id, from, to }: Turn) => `${id} ${from} ${to}`;
-    expect(turnsOf(report(), other).map(told)).toEqual([
+    const summarize = ({ id, from, to }: VerdictChange) => `${id} ${from} ${to}`;
+    expect(verdictChanges(report(), other).map(summarize)).toEqual([
       'hsm.keys-in-hsm Pass NotApplicable',
       'hsm.redundancy Pass Attested',
     ]);
-    expect(turnsOf(other, report()).map(told)).toEqual([
+    expect(verdictChanges(other, report()).map(summarize)).toEqual([
       'hsm.keys-in-hsm NotApplicable Pass',
       'hsm.redundancy Attested Pass',
     ]);
@@ -100,35 +102,35 @@ describe('verdict changes', () => {
     const unseen = report(
       [{ path: 'nodes.0.ingressProbe', value: 'absent' }].map(({ path, value }) => ({ path, value })),
     );
-    expect(turnsOf(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
+    expect(verdictChanges(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
   });
 
   it.each([
     ['a fault that a new pod repairs', [{ path: 'nodes.0.ingressProbe.tries.0.outcome', value: '"open"' }], 20, []],
     ['a long gap in observations', [], 3_600, ['Pass Fail']],
   ])('are reported for %s, across pending rounds', (_, change, seconds, lost) => {
-    const world = structuredClone(goodWorld());
-    breakWorld(world, { path: 'nodes.0.ingressProbe', value: 'absent' });
+    const observations = structuredClone(passingObservations());
+    injectFault(observations, { path: 'nodes.0.ingressProbe', value: 'absent' });
     const wait = (before: ReturnType<typeof report>) =>
-      reportOf(withPending(evaluate(world), before, later(seconds)), later(seconds), before);
-    const told = (...[before, after]: Parameters<typeof turnsOf>) =>
-      turnsOf(before, after)
+      reportOf(withPending(evaluate(observations), before, later(seconds)), later(seconds), before);
+    const summarize = (...[before, after]: Parameters<typeof verdictChanges>) =>
+      verdictChanges(before, after)
         .filter(({ id, scope }) => id === 'host.rpc-firewall' && scope.name === 'alpha-validator')
         .map(({ from, to }) => `${from} ${to}`);
     const unseen = wait(report(change));
-    expect(told(report(change), unseen)).toEqual(lost);
+    expect(summarize(report(change), unseen)).toEqual(lost);
     // The row may stay pending for several rounds.
     const still = wait(unseen);
-    expect(saysTheSame(unseen, still)).toBe(true);
-    expect(told(still, report())).toEqual(['Fail Pass']);
+    expect(hasSameVerdicts(unseen, still)).toBe(true);
+    expect(summarize(still, report())).toEqual(['Fail Pass']);
   });
 });
 
 describe('a pending row', () => {
   const unseen = () => {
-    const world = structuredClone(goodWorld());
-    breakWorld(world, { path: 'nodes.0.ingressProbe', value: 'absent' });
-    return evaluate(world);
+    const observations = structuredClone(passingObservations());
+    injectFault(observations, { path: 'nodes.0.ingressProbe', value: 'absent' });
+    return evaluate(observations);
   };
   const verdict = (rows: ReturnType<typeof unseen>) =>
     rows.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === 'alpha-validator')!.verdict;
@@ -143,15 +145,15 @@ describe('a pending row', () => {
 describe('a stored report with merged rows', () => {
   /** Evaluates 200 nodes. All were created an hour ago, except the last, which is newer than the report. */
   const rows = (change: { path: string; value: string }[] = []) => {
-    const world = structuredClone(goodWorld());
+    const observations = structuredClone(passingObservations());
     const nodes = Array.from({ length: 200 }, (_, index) => {
-      const one = structuredClone(world.nodes[0]!);
+      const one = structuredClone(observations.nodes[0]!);
       const creationTimestamp = later(index === 199 ? 10 : -3_600).toISOString();
       Object.assign(one.declared, { metadata: { ...one.declared.metadata, creationTimestamp } });
       return { ...one, name: `node-${index}` };
     });
-    const large = { ...world, nodes };
-    for (const one of change) breakWorld(large, one);
+    const large = { ...observations, nodes };
+    for (const one of change) injectFault(large, one);
     return evaluate(large);
   };
   const ofNode = (index: number, all: ReturnType<typeof rows>) =>
@@ -160,7 +162,7 @@ describe('a stored report with merged rows', () => {
 
   it('gives a new operator the previous verdict of each object that existed then', () => {
     const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
-    const kept = withPending(unseen, whole(stored, unseen), later(60));
+    const kept = withPending(unseen, expandMergedRows(stored, unseen), later(60));
     expect([ofNode(7, kept).verdict, ofNode(198, kept).verdict]).toEqual(['Pass', 'Pass']);
     expect(ofNode(199, kept).verdict).toBe('Fail');
   });
@@ -172,12 +174,12 @@ describe('a stored report with merged rows', () => {
     }));
     const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
     const mixed = storable(reportOf(rows(half), NOW));
-    expect(ofNode(150, withPending(unseen, whole(mixed, unseen), later(60))).verdict).toBe('Fail');
+    expect(ofNode(150, withPending(unseen, expandMergedRows(mixed, unseen), later(60))).verdict).toBe('Fail');
   });
 
   it('lets a new operator report the one object that has failed since', () => {
     const broken = rows([{ path: 'nodes.7.pod.qosClass', value: '"Burstable"' }]);
-    expect(turnsOf(whole(stored, broken), reportOf(broken, later(60)))).toMatchObject([
+    expect(verdictChanges(expandMergedRows(stored, broken), reportOf(broken, later(60)))).toMatchObject([
       { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { name: 'node-7' } },
     ]);
   });
@@ -185,7 +187,7 @@ describe('a stored report with merged rows', () => {
 
 describe('the checklist status', () => {
   const object = (status?: object) => ({ apiVersion: 'v1', kind: 'X', metadata: { name: 'x', generation: 3 }, status });
-  const rows = evaluate(goodWorld());
+  const rows = evaluate(passingObservations());
 
   it('is added to an existing status and never creates one', () => {
     const next = withChecklist(object({ observedGeneration: 3, other: 1, conditions: [] }), statusOf(rows), NOW);
@@ -210,22 +212,22 @@ describe('readings', () => {
   it('keep the previous value after a failed read until it expires', async () => {
     let now = NOW;
     const readings = new Readings(() => now);
-    expect(await readings.look('a', async () => 1)).toEqual({ at: NOW, value: 1 });
+    expect(await readings.read('a', async () => 1)).toEqual({ at: NOW, value: 1 });
     const fail = () => Promise.reject(new Error('down'));
     now = later(30);
-    expect(await readings.look('a', fail)).toEqual({ at: NOW, value: 1 });
+    expect(await readings.read('a', fail)).toEqual({ at: NOW, value: 1 });
     now = later(61);
-    expect(await readings.look('a', fail)).toEqual({ at: now, error: 'down' });
-    expect(await readings.look('b', fail)).toEqual({ at: now, error: 'down' });
+    expect(await readings.read('a', fail)).toEqual({ at: now, error: 'down' });
+    expect(await readings.read('b', fail)).toEqual({ at: now, error: 'down' });
   });
 
   it('reuse a recent value without reading again', async () => {
-    let looks = 0;
+    let reads = 0;
     const readings = new Readings(() => NOW);
-    const look = async () => ++looks;
-    await readings.atMost('a', 30, look);
-    expect(await readings.atMost('a', 30, look)).toEqual({ at: NOW, value: 1 });
-    expect(looks).toBe(1);
+    const read = async () => ++reads;
+    await readings.readCached('a', 30, read);
+    expect(await readings.readCached('a', 30, read)).toEqual({ at: NOW, value: 1 });
+    expect(reads).toBe(1);
   });
 });
 

@@ -11,11 +11,11 @@ import type { Row } from './evaluate.ts';
 export const HEARTBEAT_SECONDS = 600;
 
 /** Size limit of a report. etcd accepts 1.5 MB. */
-const MOST_BYTES = 900_000;
+const MAX_BYTES = 900_000;
 /** Number of objects that a merged row names. */
-const NAMED = 20;
+const MAX_NAMES = 20;
 /** Name suffix of a merged row. It is not valid in an object's name. */
-const OF_MANY = ' of them';
+const MERGED_SUFFIX = ' of them';
 
 /**
  * Builds a consortium's full report, with one row per control and object.
@@ -49,7 +49,7 @@ export function storable(report: ChecklistReportContent): ChecklistReportContent
  * later or whose verdict is ambiguous.
  * @param rows the current rows
  */
-export function whole(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
+export function expandMergedRows(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
   const byControl = Map.groupBy(rows, ({ control }) => control.id);
   const place = ({ kind, namespace }: Pick<ScopeVerdict, 'kind' | 'namespace'>) => `${kind}/${namespace}`;
   const controls = (stored.controls ?? []).map((control) => {
@@ -99,9 +99,9 @@ function cut(text: string, most: number): string {
 
 /** Merges identical rows per namespace if the report is too large, and lists the names in the evidence. */
 function bounded(controls: readonly ControlReport[]): ControlReport[] {
-  if (sizeOf(controls) <= MOST_BYTES) return [...controls];
+  if (sizeOf(controls) <= MAX_BYTES) return [...controls];
   const merged = controls.map((control) => ({ ...control, scopes: mergedScopes(control.scopes) }));
-  if (sizeOf(merged) <= MOST_BYTES) return merged;
+  if (sizeOf(merged) <= MAX_BYTES) return merged;
   return merged.map((control) => ({
     ...control,
     scopes: control.scopes.map((scope) => ({ ...scope, evidence: cut(scope.evidence, 120) })).slice(0, 256),
@@ -119,14 +119,14 @@ function mergedScopes(scopes: readonly ScopeVerdict[]): ScopeVerdict[] {
   return [...alike.values()].map((rows) => {
     if (rows.length === 1) return rows[0]!;
     const names = rows.map(({ name }) => name);
-    const shown = names.slice(0, NAMED).join(', ');
-    const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';
-    return { ...oldest(rows), name: `${names.length}${OF_MANY}`, evidence: cut(`${shown}${more}`, 1000) };
+    const shown = names.slice(0, MAX_NAMES).join(', ');
+    const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
+    return { ...oldest(rows), name: `${names.length}${MERGED_SUFFIX}`, evidence: cut(`${shown}${more}`, 1000) };
   });
 }
 
 function isMerged({ name }: ScopeVerdict): boolean {
-  return name.endsWith(OF_MANY);
+  return name.endsWith(MERGED_SUFFIX);
 }
 
 function oldest(scopes: readonly ScopeVerdict[]): ScopeVerdict {
@@ -178,7 +178,7 @@ export function withPending(
     const { verdict, control } = row;
     const last = old.get(rowKey(control.id, row));
     if (last === undefined) return row;
-    const outdated = control.restsOnPolicies && breachAt !== undefined && new Date(last.observedAt ?? 0) < breachAt;
+    const outdated = control.dependsOnPolicies && breachAt !== undefined && new Date(last.observedAt ?? 0) < breachAt;
     if (!verdict.pending || outdated || !stillCounts(last, control.maxAgeSeconds, now))
       return { ...row, verdict: { ...verdict, reason: withLast(verdict.reason, last) } };
     const { reason, evidence, remedy, observedAt } = last;
@@ -231,11 +231,11 @@ export function scopeName({ kind, namespace, name }: Pick<ScopeVerdict, 'kind' |
 }
 
 /** Whether two reports are equal apart from times and evidence. */
-export function saysTheSame(a: ChecklistReportContent | undefined, b: ChecklistReportContent): boolean {
-  return a !== undefined && grounds(a) === grounds(b);
+export function hasSameVerdicts(a: ChecklistReportContent | undefined, b: ChecklistReportContent): boolean {
+  return a !== undefined && verdictsKey(a) === verdictsKey(b);
 }
 
-function grounds({ controls }: ChecklistReportContent): string {
+function verdictsKey({ controls }: ChecklistReportContent): string {
   return JSON.stringify(
     [...(controls ?? [])]
       .sort((x, y) => (x.id < y.id ? -1 : 1))
@@ -243,7 +243,7 @@ function grounds({ controls }: ChecklistReportContent): string {
   );
 }
 
-export interface Turn {
+export interface VerdictChange {
   readonly id: string;
   readonly from: string;
   readonly to: string;
@@ -256,11 +256,14 @@ function outcome({ verdict, relaxed }: ScopeVerdict): string {
 }
 
 /** Lists the rows whose outcome changed. A Fail that becomes a relaxed Fail does not count. */
-export function turnsOf(before: ChecklistReportContent | undefined, after: ChecklistReportContent): Turn[] {
+export function verdictChanges(
+  before: ChecklistReportContent | undefined,
+  after: ChecklistReportContent,
+): VerdictChange[] {
   if (before === undefined) return [];
   const old = byKey(before);
   return after.controls.flatMap(({ id, scopes }) =>
-    scopes.flatMap((scope): Turn[] => {
+    scopes.flatMap((scope): VerdictChange[] => {
       const was = old.get(rowKey(id, scope));
       if (was === undefined) return [];
       const [from, to] = [outcome(was), outcome(scope)];

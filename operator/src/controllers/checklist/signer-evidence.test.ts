@@ -1,108 +1,111 @@
 /** Tests the verdicts on a signer's keys and database when the evidence is incomplete. */
 
-import type { SeparationSeen, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { describe, expect, it } from 'vitest';
-import { attributes as ATTRIBUTES, goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { attributes as ATTRIBUTES, NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { pending } from './control.ts';
 import { evaluate } from './evaluate.ts';
-import type { Seen } from './observations.ts';
+import type { Observations } from './observations.ts';
 import { reportOf, withPending } from './report.ts';
 
-const verdictOf = (seen: Seen, id: string) => evaluate(seen).find(({ control }) => control.id === id)!.verdict;
+const verdictOf = (observed: Observations, id: string) =>
+  evaluate(observed).find(({ control }) => control.id === id)!.verdict;
 
 /** Builds observations in which every gateway reports this change to the signer status. */
-function told(change: Partial<SignerStatus>): Seen {
-  const seen = structuredClone(goodWorld());
-  for (const door of seen.signers[0]!.gateways) {
-    const { signer } = (door.status as unknown as { value: { signer: SignerStatus } }).value;
+function withSignerStatus(change: Partial<SignerStatus>): Observations {
+  const observed = structuredClone(passingObservations());
+  for (const gateway of observed.signers[0]!.gateways) {
+    const { signer } = (gateway.status as unknown as { value: { signer: SignerStatus } }).value;
     Object.assign(signer, change);
   }
-  return seen;
+  return observed;
 }
 
 it('hsm.keys-in-hsm is NotApplicable before any login, and stays so while a gateway restarts', () => {
-  const seen = told({ keys: [] });
-  const verdict = verdictOf(seen, 'hsm.keys-in-hsm');
+  const observed = withSignerStatus({ keys: [] });
+  const verdict = verdictOf(observed, 'hsm.keys-in-hsm');
   expect(verdict).toMatchObject({
     verdict: 'NotApplicable',
     reason: expect.stringContaining('logged in'),
   });
-  const before = reportOf(evaluate(seen), NOW);
-  const failing = evaluate(goodWorld()).map((row) => ({ ...row, verdict: pending('not seen', 'Wait.') }));
+  const before = reportOf(evaluate(observed), NOW);
+  const failing = evaluate(passingObservations()).map((row) => ({ ...row, verdict: pending('not seen', 'Wait.') }));
   const kept = withPending(failing, before, NOW).find(({ control }) => control.id === 'hsm.keys-in-hsm');
   expect(kept?.verdict).toMatchObject({ verdict: 'NotApplicable', reason: verdict.reason });
 });
 
 it('a key that can do more than sign passes with a hint to rotate it', () => {
-  const look = (signOnly: boolean | undefined) => {
+  const check = (signOnly: boolean | undefined) => {
     const keys = [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, signOnly } }];
-    return verdictOf(told({ keys: keys as never }), 'hsm.keys-in-hsm');
+    return verdictOf(withSignerStatus({ keys: keys as never }), 'hsm.keys-in-hsm');
   };
   const hint = /sign: first\b.*docs\/hsm\.md/;
   const plain = { verdict: 'Pass', reason: expect.stringMatching(/^all keys[^;]*$/) };
-  expect(look(false)).toMatchObject({
+  expect(check(false)).toMatchObject({
     verdict: 'Pass',
     reason: expect.stringMatching(hint),
     evidence: expect.stringContaining('signOnly false'),
   });
-  expect(look(true)).toMatchObject(plain);
-  expect(look(undefined), 'an older sidecar does not tell').toMatchObject(plain);
+  expect(check(true)).toMatchObject(plain);
+  expect(check(undefined), 'an older sidecar does not tell').toMatchObject(plain);
 });
 
 it('a retired key may be missing or do more than sign, but must not be extractable', () => {
-  const look = (change: object) => {
+  const check = (change: object) => {
     const first = { id: '01', address: '0x1', attributes: ATTRIBUTES };
     const retired = [{ name: 'old', address: '0x2', keyId: '02' }];
     const old = { id: '02', address: '0x2', attributes: { ...ATTRIBUTES, ...change } };
-    return [[first, old], [first]].map((keys) => verdictOf(told({ keys: keys as never, retired }), 'hsm.keys-in-hsm'));
+    return [[first, old], [first]].map((keys) =>
+      verdictOf(withSignerStatus({ keys: keys as never, retired }), 'hsm.keys-in-hsm'),
+    );
   };
   const plain = { verdict: 'Pass', reason: expect.stringMatching(/^all keys[^;]*$/) };
-  expect(look({ signOnly: false })).toMatchObject([plain, plain]);
-  expect(look({ extractable: true })).toMatchObject([{ reason: expect.stringMatching(/key old.*exported/) }, plain]);
+  expect(check({ signOnly: false })).toMatchObject([plain, plain]);
+  expect(check({ extractable: true })).toMatchObject([{ reason: expect.stringMatching(/key old.*exported/) }, plain]);
 });
 
 it('hsm.keys-in-hsm fails when a gateway does not report its keys', () => {
-  expect(verdictOf(told({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
+  expect(verdictOf(withSignerStatus({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
     verdict: 'Fail',
     remedy: expect.stringContaining('sidecar'),
   });
 });
 
 it('hsm.redundancy accepts the replicas of an older sidecar that does not report its database', () => {
-  expect(verdictOf(told({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
+  expect(verdictOf(withSignerStatus({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
     verdict: 'Pass',
     evidence: expect.stringMatching(/database.*reported/),
   });
 });
 
 it('a database without visible replicas needs an attestation that names it', () => {
-  const time = goodWorld().now.toISOString();
+  const time = passingObservations().now.toISOString();
   for (const replication of [undefined, { time, connected: 0, following: 0 }, { time, connected: 2, following: 0 }]) {
-    const seen = told({ replication: replication as never });
-    expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
+    const observed = withSignerStatus({ replication: replication as never });
+    expect(verdictOf(observed, 'hsm.redundancy')).toMatchObject({
       verdict: 'Attested',
       reason: expect.stringMatching(/database.*HSM.*replicated/),
     });
-    Object.assign(seen.consortium.declared.spec, { attestations: [] });
-    expect(verdictOf(seen, 'hsm.redundancy')).toMatchObject({
+    Object.assign(observed.consortium.declared.spec, { attestations: [] });
+    expect(verdictOf(observed, 'hsm.redundancy')).toMatchObject({
       verdict: 'Fail',
       reason: expect.stringMatching(/no attestation.*database.*HSM/),
     });
   }
-  expect(verdictOf(goodWorld(), 'hsm.redundancy')).toMatchObject({ verdict: 'Pass' });
+  expect(verdictOf(passingObservations(), 'hsm.redundancy')).toMatchObject({ verdict: 'Pass' });
 });
 
 describe('an imported key', () => {
   const attributes = { ...ATTRIBUTES, local: false, alwaysSensitive: false, neverExtractable: false };
   const optIn = { name: 'first', imported: { address: '0x1' } };
 
-  function look(entry: object, { attested = false, extractable = false, loggedIn = true } = {}) {
+  function check(entry: object, { attested = false, extractable = false, loggedIn = true } = {}) {
     const keys = loggedIn ? [{ id: '01', address: '0x1', attributes: { ...attributes, extractable } }] : [];
-    const seen = told({ keys });
-    Object.assign(seen.signers[0]!.declared.spec, { keys: [entry] });
-    const { attestations = [] } = seen.consortium.declared.spec;
+    const observed = withSignerStatus({ keys });
+    Object.assign(observed.signers[0]!.declared.spec, { keys: [entry] });
+    const { attestations = [] } = observed.consortium.declared.spec;
     if (attested) attestations.push({ ...attestations[0]!, control: 'hsm.keys-in-hsm' });
-    return verdictOf(seen, 'hsm.keys-in-hsm');
+    return verdictOf(observed, 'hsm.keys-in-hsm');
   }
 
   it.each([
@@ -119,8 +122,8 @@ describe('an imported key', () => {
       'Fail',
       /not always/,
     ],
-  ])('%s', (_, entry, world, verdict, reason) => {
-    expect(look(entry, world)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
+  ])('%s', (_, entry, observations, verdict, reason) => {
+    expect(check(entry, observations)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
   });
 });
 
@@ -129,12 +132,14 @@ describe('keys with backups', () => {
   const restored = { local: false, alwaysSensitive: false, neverExtractable: false };
   const replaced = { replacements: [{ from: '0001', to: '0123' }] };
 
-  function look(token: object, attributes: object, attested = false, control = 'hsm.keys-in-hsm') {
-    const seen = told({ keys: [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, ...attributes } }] });
-    Object.assign(seen.signers[0]!.declared.spec.token, token);
-    const { attestations = [] } = seen.consortium.declared.spec;
+  function check(token: object, attributes: object, attested = false, control = 'hsm.keys-in-hsm') {
+    const observed = withSignerStatus({
+      keys: [{ id: '01', address: '0x1', attributes: { ...ATTRIBUTES, ...attributes } }],
+    });
+    Object.assign(observed.signers[0]!.declared.spec.token, token);
+    const { attestations = [] } = observed.consortium.declared.spec;
     if (attested) attestations.push({ ...attestations[0]!, control });
-    return verdictOf(seen, control);
+    return verdictOf(observed, control);
   }
 
   it.each([
@@ -168,18 +173,18 @@ describe('keys with backups', () => {
     ],
     ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys/],
   ])('are evaluated correctly when %s', (_, token, attributes, attested, verdict, reason) => {
-    expect(look(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
+    expect(check(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
   });
 
   it('hsm.token-lookup expects the declared replacement', () => {
-    expect(look({ serial: '0001', ...replaced }, {}, false, 'hsm.token-lookup')?.verdict).toBe('Pass');
+    expect(check({ serial: '0001', ...replaced }, {}, false, 'hsm.token-lookup')?.verdict).toBe('Pass');
     const later = { serial: '0123', replacements: [{ from: '0123', to: '9999' }] };
-    expect(look(later, {}, false, 'hsm.token-lookup')?.reason).toContain('another token');
+    expect(check(later, {}, false, 'hsm.token-lookup')?.reason).toContain('another token');
   });
 });
 
 it('hsm.trust fails while the service PIN can sign for an account, and is pending before the first test', () => {
-  const trust = (separation: SeparationSeen) => verdictOf(told({ separation }), 'hsm.trust');
+  const trust = (separation: SeparationObservation) => verdictOf(withSignerStatus({ separation }), 'hsm.trust');
   expect(trust({ state: 'separate' })?.verdict).toBe('Pass');
   expect(trust({ state: 'shared', accounts: ['first'] })).toMatchObject({
     verdict: 'Fail',

@@ -9,7 +9,7 @@ export const SECURE = 'Secure';
 export type StatusWithChecklist = NonNullable<ResourceWithStatus['status']> & { readonly checklist: ChecklistStatus };
 
 /** Number of failing controls that a message names. */
-const NAMED = 6;
+const MAX_NAMES = 6;
 
 /**
  * Adds the checklist and condition Secure to an object's status.
@@ -44,7 +44,7 @@ export function withChecklist(
 function whatFails({ failing, relaxed = 0, failingIds }: ChecklistStatus): string {
   const faults = failing - relaxed;
   const named = (ids: readonly string[]) =>
-    `${ids.slice(0, NAMED).join(', ')}${ids.length > NAMED ? ` and ${ids.length - NAMED} more` : ''}`;
+    `${ids.slice(0, MAX_NAMES).join(', ')}${ids.length > MAX_NAMES ? ` and ${ids.length - MAX_NAMES} more` : ''}`;
   const failed = `${faults === 1 ? '1 checklist control fails' : `${faults} checklist controls fail`}: ${named(failingIds.slice(0, faults))}.`;
   const unmet = `${relaxed === 1 ? '1 control is' : `${relaxed} controls are`} not met; Development does not require ${relaxed === 1 ? 'it' : 'them'}`;
   if (faults === 0) return `${unmet}: ${named(failingIds)}.`;

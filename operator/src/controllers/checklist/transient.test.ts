@@ -1,9 +1,9 @@
 /** Tests that missing observations of a restarting pod change no verdict, while observed faults do. */
 import { describe, expect, it } from 'vitest';
-import { breakWorld } from '../../../test/checklist/broken-testing.ts';
-import { goodWorld, NOW } from '../../../test/checklist/testing.ts';
+import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate } from './evaluate.ts';
-import { reportOf, turnsOf, withPending } from './report.ts';
+import { reportOf, verdictChanges, withPending } from './report.ts';
 
 type Change = readonly [path: string, value: string];
 
@@ -11,19 +11,19 @@ const later = (seconds: number) => new Date(NOW.getTime() + seconds * 1000);
 const time = (seconds: number) => JSON.stringify(later(seconds).toISOString());
 
 function changed(...changes: readonly Change[]) {
-  const world = goodWorld();
-  for (const [path, value] of changes) breakWorld(world, { path, value });
-  return world;
+  const observations = passingObservations();
+  for (const [path, value] of changes) injectFault(observations, { path, value });
+  return observations;
 }
 
 /**
  * Returns the verdict changes, as `control object`, between a healthy report and these observations `seconds` later.
  */
-function events(world: ReturnType<typeof changed>, seconds = 20): string[] {
-  const before = reportOf(evaluate(goodWorld()), NOW);
+function events(observations: ReturnType<typeof changed>, seconds = 20): string[] {
+  const before = reportOf(evaluate(passingObservations()), NOW);
   const now = later(seconds);
-  const after = reportOf(withPending(evaluate(world), before, now), now);
-  return turnsOf(before, after).map(({ id, scope }) => `${id} ${scope.name}`);
+  const after = reportOf(withPending(evaluate(observations), before, now), now);
+  return verdictChanges(before, after).map(({ id, scope }) => `${id} ${scope.name}`);
 }
 
 describe('a test call without a response', () => {
@@ -42,30 +42,30 @@ describe('a test call without a response', () => {
   it.each(calls.flatMap(([id, path]) => [-1, 0].map((status) => [id, path, status] as const)))(
     '%s: %s with status %i is pending, and fails when that persists',
     (id, path, status) => {
-      const world = silent(path, status);
-      const [verdict] = evaluate(world).flatMap((row) =>
+      const observations = silent(path, status);
+      const [verdict] = evaluate(observations).flatMap((row) =>
         row.control.id === id && row.verdict.verdict === 'Fail' ? [row.verdict] : [],
       );
       expect(verdict).toMatchObject({ pending: true, reason: expect.stringMatching(/answer.*call/) });
       expect(verdict!.evidence).toMatch(status === 0 ? /closed/ : /no answer/);
-      expect(events(world)).toEqual([]);
-      expect(events(world, 61).map((event) => event.split(' ')[0])).toContain(id);
+      expect(events(observations)).toEqual([]);
+      expect(events(observations, 61).map((event) => event.split(' ')[0])).toContain(id);
     },
   );
 
   it('does not hide a call that got through', () => {
     const [, , third] = calls;
-    const world = silent(third[1], -1);
-    breakWorld(world, { path: `${REFUSED}.neverExposed.0`, value: '{"what":"admin_peers","status":200}' });
-    expect(events(world)).toEqual(['client.authorization alpha-validator']);
+    const observations = silent(third[1], -1);
+    injectFault(observations, { path: `${REFUSED}.neverExposed.0`, value: '{"what":"admin_peers","status":200}' });
+    expect(events(observations)).toEqual(['client.authorization alpha-validator']);
   });
 
   it("leaves geth's accounts pending, without hiding other faults", () => {
-    const world = changed([`${REFUSED}.accounts`, 'absent']);
-    expect(events(world)).toEqual([]);
-    expect(events(world, 61)).toEqual(['client.no-unlocked-accounts alpha-validator']);
-    breakWorld(world, { path: `${REFUSED}.modules`, value: '+ "personal"' });
-    expect(events(world)).toEqual(['client.no-unlocked-accounts alpha-validator']);
+    const observations = changed([`${REFUSED}.accounts`, 'absent']);
+    expect(events(observations)).toEqual([]);
+    expect(events(observations, 61)).toEqual(['client.no-unlocked-accounts alpha-validator']);
+    injectFault(observations, { path: `${REFUSED}.modules`, value: '+ "personal"' });
+    expect(events(observations)).toEqual(['client.no-unlocked-accounts alpha-validator']);
   });
 });
 
@@ -89,7 +89,7 @@ describe('a node whose pod is replaced', () => {
   it('changes no consortium verdict when all nodes are replaced at once', () => {
     const silent = changed(['nodes.*.status.reachable', 'false']);
     expect(events(silent)).toEqual(OF_ALL);
-    breakWorld(silent, { path: 'nodes.*.pod.endsAt', value: time(30) });
+    injectFault(silent, { path: 'nodes.*.pod.endsAt', value: time(30) });
     expect(events(silent)).toEqual([]);
   });
 
@@ -101,35 +101,35 @@ describe('a node whose pod is replaced', () => {
   });
 
   it('hides no fault of other nodes', () => {
-    const world = changed(...STOPPED, ENDS, ['nodes.1.status.genesisHash', '"0x02"']);
-    expect(events(world)).toEqual(OF_ALL);
-    const stranger = changed(...STOPPED, ENDS, ['nodes.1.status.peerIds', '+ "ffff"']);
-    expect(events(stranger)).toEqual(expect.arrayContaining(['consortium.members-known bravo']));
+    const observations = changed(...STOPPED, ENDS, ['nodes.1.status.genesisHash', '"0x02"']);
+    expect(events(observations)).toEqual(OF_ALL);
+    const withNonMember = changed(...STOPPED, ENDS, ['nodes.1.status.peerIds', '+ "ffff"']);
+    expect(events(withNonMember)).toEqual(expect.arrayContaining(['consortium.members-known bravo']));
   });
 
   it('gives another gateway time to take over as ledger observer', () => {
-    const world = changed(['nodes.0.metrics quorum_ledger_leader', '0']);
-    const [first] = world.nodes;
+    const observations = changed(['nodes.0.metrics quorum_ledger_leader', '0']);
+    const [first] = observations.nodes;
     const other = { ...first!, name: 'alpha-second', pod: structuredClone(first!.pod!) };
-    const both = { ...world, nodes: [...world.nodes, other] };
+    const both = { ...observations, nodes: [...observations.nodes, other] };
     expect(events(both)).toContain('logs.rates alpha');
-    breakWorld(both, { path: ENDS[0], value: ENDS[1] });
+    injectFault(both, { path: ENDS[0], value: ENDS[1] });
     expect(events(both)).toEqual([]);
   });
 
   it('counts as starting until its evidence is from well after it became Ready', () => {
-    const world = (readySeconds: number) =>
+    const observations = (readySeconds: number) =>
       changed(
         ['nodes.0.pod.createdAt', time(-60)],
         ['nodes.0.pod.readyAt', time(readySeconds)],
         ['nodes.0.evidence.missing', '["geth"]'],
       );
-    const lookedAt = (seconds: number, of: ReturnType<typeof world>) => {
+    const podObservedAt = (seconds: number, of: ReturnType<typeof observations>) => {
       Object.assign(of.nodes[0]!.pod!, { at: later(seconds) });
       return of;
     };
-    expect(events(lookedAt(15, world(-2)))).toEqual([]);
-    expect(events(lookedAt(15, world(-12)))).toContain('host.hardened alpha-validator');
+    expect(events(podObservedAt(15, observations(-2)))).toEqual([]);
+    expect(events(podObservedAt(15, observations(-12)))).toContain('host.hardened alpha-validator');
   });
 });
 
@@ -144,8 +144,8 @@ describe('nodes that disagree', () => {
   });
 
   it('are not compared while one is still syncing', () => {
-    const world = changed(OTHERS, ['nodes.1.status.blockNumber', '7']);
-    expect(evaluate(world).find(({ control }) => control.id === 'consortium.bft')!.verdict.verdict).toBe('Pass');
+    const observations = changed(OTHERS, ['nodes.1.status.blockNumber', '7']);
+    expect(evaluate(observations).find(({ control }) => control.id === 'consortium.bft')!.verdict.verdict).toBe('Pass');
   });
 
   it('change no verdict through unreported fields or settings that geth adds', () => {
@@ -194,10 +194,10 @@ describe('a partly observed, partly attested verdict', () => {
 
   it.each(cases)('%s is kept while a pod is replaced, and fails when that persists', (id, attested, unseen, age) => {
     const rows = (...changes: readonly Change[]) => {
-      const world = changed(...attested, ...changes);
-      const { attestations = [] } = world.consortium.declared.spec;
+      const observations = changed(...attested, ...changes);
+      const { attestations = [] } = observations.consortium.declared.spec;
       attestations.push({ ...attestations[0]!, control: id });
-      return evaluate(world);
+      return evaluate(observations);
     };
     const before = reportOf(rows(), NOW);
     const verdict = (seconds: number) =>

@@ -1,13 +1,20 @@
-import type { NodeSeen, ReplicaSeen, Seen, SignerSeen, Subject, TesseraSeen } from './observations.ts';
+import type {
+  NodeObservation,
+  Observations,
+  ReplicaObservation,
+  SignerObservation,
+  Subject,
+  TesseraObservation,
+} from './observations.ts';
 
 /** A subject that has pods. */
-export type WithPods = NodeSeen | TesseraSeen | SignerSeen;
+export type WithPods = NodeObservation | TesseraObservation | SignerObservation;
 
 /**
  * Time that a pod may take to become Ready, or to disappear after its deletion timestamp. Tessera starts within a
  * minute, and its image may be large.
  */
-const PATIENCE_SECONDS = 300;
+const TIMEOUT_SECONDS = 300;
 /** A sidecar's evidence may be a few seconds old, and so predate the pod's readiness. */
 const SETTLING_SECONDS = 10;
 
@@ -15,19 +22,19 @@ const SETTLING_SECONDS = 10;
  * Whether a pod was starting or stopping when it was observed, so that missing evidence is expected. A pod that takes
  * too long is treated like any other.
  */
-export function isTransient({ pod, evidence }: Pick<ReplicaSeen, 'pod' | 'evidence'>): boolean {
+export function isTransient({ pod, evidence }: Pick<ReplicaObservation, 'pod' | 'evidence'>): boolean {
   if (pod === undefined || 'error' in pod) return false;
   const { createdAt, readyAt, endsAt } = pod.value;
   const secondsSince = (time: string, at = pod.at) => (at.getTime() - Date.parse(time)) / 1000;
-  if (endsAt !== undefined) return secondsSince(endsAt) < PATIENCE_SECONDS;
-  if (createdAt === undefined || secondsSince(createdAt) >= PATIENCE_SECONDS) return false;
+  if (endsAt !== undefined) return secondsSince(endsAt) < TIMEOUT_SECONDS;
+  if (createdAt === undefined || secondsSince(createdAt) >= TIMEOUT_SECONDS) return false;
   // Use the time of the evidence. The pod is read last, and the evidence is older, especially if the sidecar has
   // stopped responding.
   return readyAt === undefined || secondsSince(readyAt, evidence?.at) < SETTLING_SECONDS;
 }
 
 /** Returns a subject's pods. For a signer these are its gateways' pods, which may belong to nodes. */
-export function podsOf(subject: WithPods): readonly ReplicaSeen[] {
+export function podsOf(subject: WithPods): readonly ReplicaObservation[] {
   if (subject.kind === 'QuorumNode') return [subject];
   return subject.kind === 'TesseraNode' ? subject.pods : subject.gateways;
 }
@@ -40,24 +47,24 @@ export function isRestarting(subject: Subject): boolean {
 }
 
 /** Removes restarting nodes from the observations. Returns undefined if there are none. */
-export function withoutRestarting(seen: Seen): Seen | undefined {
-  const nodes = seen.nodes.filter((node) => !isTransient(node));
-  return nodes.length === seen.nodes.length ? undefined : { ...seen, nodes };
+export function withoutRestarting(observed: Observations): Observations | undefined {
+  const nodes = observed.nodes.filter((node) => !isTransient(node));
+  return nodes.length === observed.nodes.length ? undefined : { ...observed, nodes };
 }
 
 /** Removes a resource's starting and stopping pods, as long as it has another pod. */
-export function withoutTransient(seen: Seen): Seen {
+export function withoutTransient(observed: Observations): Observations {
   return {
-    ...seen,
-    tesseras: seen.tesseras.map((tessera) => ({ ...tessera, pods: lasting(tessera.pods) })),
-    signers: seen.signers.map((signer) => {
+    ...observed,
+    tesseras: observed.tesseras.map((tessera) => ({ ...tessera, pods: lasting(tessera.pods) })),
+    signers: observed.signers.map((signer) => {
       const gateways = lasting(signer.gateways);
       return { ...signer, gateways, restarting: signer.gateways.length - gateways.length };
     }),
   };
 }
 
-function lasting<T extends ReplicaSeen>(pods: readonly T[]): readonly T[] {
+function lasting<T extends ReplicaObservation>(pods: readonly T[]): readonly T[] {
   const others = pods.filter((pod) => !isTransient(pod));
   return others.length > 0 ? others : pods;
 }

@@ -3,19 +3,16 @@ import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import type { Observation } from './observation.ts';
 
 /** Warning period before a CA expires. Organizations need this time to exchange the new CA. */
-const AUTHORITY_WARNING_MS = 90 * 86_400_000;
+const CA_WARNING_MS = 90 * 86_400_000;
 
 /** Lists expired and expiring CAs. With `only`, the CAs of remote organizations are left out. */
-export function expiringAuthorities(
-  observation: Observation,
-  only?: 'here',
-): { expired: string[]; expiring: string[] } {
+export function expiringCas(observation: Observation, only?: 'here'): { expired: string[]; expiring: string[] } {
   const expired: string[] = [];
   const expiring: string[] = [];
-  for (const { name, notAfter } of authorityEnds(observation, only)) {
+  for (const { name, notAfter } of caExpiries(observation, only)) {
     const text = `${name} on ${notAfter.toISOString().slice(0, 10)}`;
     if (notAfter <= observation.now) expired.push(text);
-    else if (notAfter.getTime() - observation.now.getTime() < AUTHORITY_WARNING_MS) expiring.push(text);
+    else if (notAfter.getTime() - observation.now.getTime() < CA_WARNING_MS) expiring.push(text);
   }
   return { expired, expiring };
 }
@@ -23,9 +20,9 @@ export function expiringAuthorities(
 /**
  * Lists organizations that have no CA certificate valid yet, with the earliest start time. Skips unreadable bundles.
  */
-export function prematureAuthorities({ consortium, organizations, now }: Observation): string[] {
+export function notYetValidCas({ consortium, organizations, now }: Observation): string[] {
   const bundles = [
-    ...organizations.map(({ name, authority }) => ({ name, pem: authority.kind === 'present' ? authority.value : '' })),
+    ...organizations.map(({ name, ca }) => ({ name, pem: ca.kind === 'present' ? ca.value : '' })),
     ...consortium.spec.organizations.map(({ name, remote }) => ({ name, pem: remote?.caBundle ?? '' })),
   ];
   return bundles.flatMap(({ name, pem }) => {
@@ -40,16 +37,16 @@ export function prematureAuthorities({ consortium, organizations, now }: Observa
   });
 }
 
-function authorityEnds(observation: Observation, only?: 'here'): { name: string; notAfter: Date }[] {
+function caExpiries(observation: Observation, only?: 'here'): { name: string; notAfter: Date }[] {
   const own = [
-    { name: 'the operator', pem: observation.operatorAuthority.caPem },
-    ...observation.organizations.flatMap(({ name, authority }) =>
-      authority.kind === 'present' ? [{ name: `organization ${name}`, pem: authority.value }] : [],
+    { name: 'the operator', pem: observation.operatorCa.caPem },
+    ...observation.organizations.flatMap(({ name, ca }) =>
+      ca.kind === 'present' ? [{ name: `organization ${name}`, pem: ca.value }] : [],
     ),
   ];
   return [
     ...own.map(({ name, pem }) => ({ name, notAfter: inspect(pem).notAfter })),
-    ...remoteAuthorities(observation).flatMap(({ organization, notAfter }) =>
+    ...remoteCaExpiries(observation).flatMap(({ organization, notAfter }) =>
       notAfter && only !== 'here' ? [{ name: `organization ${organization}`, notAfter }] : [],
     ),
   ];
@@ -59,7 +56,7 @@ function authorityEnds(observation: Observation, only?: 'here'): { name: string;
  * Returns the CA expiry of each remote organization, or undefined for an unreadable bundle. A bundle holds several CAs
  * during a rotation, and the latest expiry counts.
  */
-export function remoteAuthorities({ consortium }: Observation): { organization: string; notAfter: Date | undefined }[] {
+export function remoteCaExpiries({ consortium }: Observation): { organization: string; notAfter: Date | undefined }[] {
   return consortium.spec.organizations.flatMap(({ name: organization, hosted, remote }) => {
     if (hosted || remote?.caBundle === undefined) return [];
     try {

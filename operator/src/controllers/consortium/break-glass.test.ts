@@ -9,7 +9,7 @@ import { watchEmergencies } from './emergencies.ts';
 const soon = '2026-03-01T13:00:00Z';
 
 function namespace(until?: string, more: Record<string, string> = {}): Namespace {
-  const said: Record<string, string> =
+  const declared: Record<string, string> =
     until === undefined
       ? {}
       : { [breakGlass.until]: until, [breakGlass.reason]: 'incident 4711', [breakGlass.by]: 'alice' };
@@ -19,7 +19,7 @@ function namespace(until?: string, more: Record<string, string> = {}): Namespace
     metadata: {
       name: 'demo-alpha',
       labels: { 'quorum-operator.io/consortium': 'demo' },
-      annotations: { ...said, ...more },
+      annotations: { ...declared, ...more },
     },
   };
 }
@@ -57,7 +57,7 @@ test('ignores namespaces that do not belong to the Consortium', () => {
 });
 
 /** Fake controller dependencies that record patches and events. */
-function world(namespaces: Namespace[], pods: Pod[] = []) {
+function fakeDeps(namespaces: Namespace[], pods: Pod[] = []) {
   const patches: object[] = [];
   const events: string[] = [];
   const deps = {
@@ -73,7 +73,7 @@ function world(namespaces: Namespace[], pods: Pod[] = []) {
 }
 
 test('removes the annotations and emits an event when break-glass access expires', async () => {
-  const { deps, patches, events } = world([namespace('2026-03-01T11:00:00Z')]);
+  const { deps, patches, events } = fakeDeps([namespace('2026-03-01T11:00:00Z')]);
   expect(await watchEmergencies(deps, consortium() as never)).toEqual([]);
   const gone = { [breakGlass.until]: null, [breakGlass.reason]: null, [breakGlass.by]: null };
   expect(patches).toEqual([{ key: { name: 'demo-alpha' }, patch: { metadata: { annotations: gone } } }]);
@@ -87,7 +87,7 @@ test('reports new break-glass access and a debug container only once', async () 
     metadata: { name: 'alpha-member-0', namespace: 'demo-alpha' },
     spec: { ephemeralContainers: [{ name: 'debug' }] },
   });
-  const first = world([namespace(soon)], [pod]);
+  const first = fakeDeps([namespace(soon)], [pod]);
   await watchEmergencies(first.deps, consortium() as never);
   expect(first.events.map((event) => event.split(':')[0])).toEqual(['BreakGlassOpened', 'BreakGlassUsed']);
   const message = `demo-alpha until ${soon}, declared by alice: incident 4711. Debug containers: demo-alpha/alpha-member-0, container debug`;
@@ -98,13 +98,13 @@ test('reports new break-glass access and a debug container only once', async () 
     message,
     lastTransitionTime: soon,
   };
-  const again = world([namespace(soon)], [pod]);
+  const again = fakeDeps([namespace(soon)], [pod]);
   await watchEmergencies(again.deps, consortium({}, { conditions: [condition] } as never) as never);
   expect(again.events).toEqual([]);
 });
 
 /** A suspended Consortium, for which the reconcile checks only break-glass access. */
-const unwatched = (change: object) => {
+const suspended = (change: object) => {
   const of = consortium({ suspend: true }, { conditions: [] } as never);
   return { ...of, metadata: { ...of.metadata, ...change } } as never;
 };
@@ -114,20 +114,20 @@ test.each([
   ['is being deleted', { deletionTimestamp: '2026-03-01T11:00:00Z' }],
 ])('break-glass access expires on time when the Consortium %s', async (_, change) => {
   const write = vi.fn(async () => {});
-  const during = world([namespace(soon)]);
+  const during = fakeDeps([namespace(soon)]);
   const outcome = await reconcileConsortium(
     { ...(during.deps as object), status: { write } } as never,
-    unwatched(change),
+    suspended(change),
   );
   expect(outcome).toEqual({ kind: 'requeue', afterSeconds: 3600 });
   expect(during.patches).toEqual([]);
-  const after = world([namespace('2026-03-01T11:00:00Z')]);
-  await reconcileConsortium({ ...(after.deps as object), status: { write } } as never, unwatched(change));
+  const after = fakeDeps([namespace('2026-03-01T11:00:00Z')]);
+  await reconcileConsortium({ ...(after.deps as object), status: { write } } as never, suspended(change));
   expect(after.patches).toHaveLength(1);
 });
 
 test('break-glass access expires even when the reconcile fails', async () => {
-  const { deps, patches } = world([namespace('2026-03-01T11:00:00Z')]);
+  const { deps, patches } = fakeDeps([namespace('2026-03-01T11:00:00Z')]);
   const broken = { ...(deps as object), config: {}, status: { write: async () => {} } } as never;
   // The dependencies are incomplete, so the reconcile fails at reading the operator's CA.
   await expect(reconcileConsortium(broken, consortium() as never)).rejects.toThrow();

@@ -17,7 +17,7 @@ export const breakGlass = {
 export const BREAK_GLASS = 'BreakGlass';
 
 /** Maximum duration of an emergency. A longer one must be declared again. */
-const LONGEST_MS = 8 * 3_600_000;
+const MAX_DURATION_MS = 8 * 3_600_000;
 
 /** Break-glass access declared on a namespace. */
 export interface Emergency {
@@ -37,12 +37,12 @@ export interface EndedEmergency extends Emergency {
 function declared({ metadata }: Namespace): Emergency | undefined {
   const { annotations = {}, name } = metadata;
   if (!Object.values(breakGlass).some((key) => key in annotations)) return undefined;
-  const said = (key: string) => (annotations[key] ?? '').slice(0, 200);
+  const annotation = (key: string) => (annotations[key] ?? '').slice(0, 200);
   return {
     namespace: name,
-    by: said(breakGlass.by),
-    reason: said(breakGlass.reason),
-    until: said(breakGlass.until),
+    by: annotation(breakGlass.by),
+    reason: annotation(breakGlass.reason),
+    until: annotation(breakGlass.until),
   };
 }
 
@@ -56,7 +56,7 @@ export function emergencies(
   for (const emergency of namespaces.flatMap((namespace) => declared(namespace) ?? [])) {
     const end = Date.parse(emergency.until);
     const { namespace, until } = emergency;
-    if (Number.isNaN(end) || end - now.getTime() > LONGEST_MS) {
+    if (Number.isNaN(end) || end - now.getTime() > MAX_DURATION_MS) {
       const message = `Break-glass access to namespace ${namespace} until "${until}" was refused. Set annotation ${breakGlass.until} to a time within the next eight hours.`;
       ended.push({ ...emergency, event: { type: 'Warning', reason: reasons.BreakGlassRefused, message } });
     } else if (end <= now.getTime()) {

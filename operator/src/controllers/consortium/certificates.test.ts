@@ -1,26 +1,25 @@
-import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa } from '@quorum-operator/common/formats/x509.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consortium, now, observe, organizations, withOrganization } from '../../../test/consortium/testing.ts';
 import { headline } from '../../domain/reasons/consortium.ts';
 import { children } from './build/children.ts';
 import { decide } from './decide.ts';
 import { memberDirectory } from './members.ts';
-import type { ManagedAuthority, Observation, ObservedOrganization } from './observation.ts';
+import type { CertManagerCa, Observation, ObservedOrganization } from './observation.ts';
 import { statusOf } from './status.ts';
 
-const authorities = new Map<string, Authority>();
-let operatorAuthority: Authority;
+const cas = new Map<string, Ca>();
+let operatorCa: Ca;
 
 beforeAll(async () => {
-  for (const name of [...organizations, 'next'])
-    authorities.set(name, await createAuthority({ commonName: name, now, days: 3650 }));
-  operatorAuthority = await createAuthority({ commonName: 'operator', now, days: 3650 });
+  for (const name of [...organizations, 'next']) cas.set(name, await createCa({ commonName: name, now, days: 3650 }));
+  operatorCa = await createCa({ commonName: 'operator', now, days: 3650 });
 });
 
-const pemOf = (name: string) => authorities.get(name)!.certificatePem;
+const pemOf = (name: string) => cas.get(name)!.certificatePem;
 
 /** Observes a network whose organizations use cert-manager, by default each with its own CA. */
-function managed(spec: object, change: (name: string) => Partial<ManagedAuthority> = () => ({})): Observation {
+function managed(spec: object, change: (name: string) => Partial<CertManagerCa> = () => ({})): Observation {
   const issuerRef = { name: 'organization', kind: 'Issuer' as const, group: 'cert-manager.io' };
   const of = consortium({ issuerRef, ...spec });
   const observation = withCaPem(observe(of));
@@ -31,7 +30,7 @@ function managed(spec: object, change: (name: string) => Partial<ManagedAuthorit
       const { bundle } = authority;
       return {
         ...organization,
-        authority: bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: bundle },
+        ca: bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: bundle },
         managed: authority,
       };
     }),
@@ -39,11 +38,11 @@ function managed(spec: object, change: (name: string) => Partial<ManagedAuthorit
 }
 
 function withCaPem(observation: Observation): Observation {
-  const caPem = operatorAuthority.certificatePem;
-  return { ...observation, operatorAuthority: { ...observation.operatorAuthority, caPem } };
+  const caPem = operatorCa.certificatePem;
+  return { ...observation, operatorCa: { ...observation.operatorCa, caPem } };
 }
 
-const told = (observation: Observation) =>
+const certificateFinding = (observation: Observation) =>
   headline(decide(observation).findings.filter(({ about }) => about === 'certificates'));
 const configMaps = (observation: Observation) =>
   children(observation, memberDirectory(observation))
@@ -54,7 +53,7 @@ const configMaps = (observation: Observation) =>
 describe('a cert-manager issuer', () => {
   it("supplies the organization's CA, so the operator creates none and reports none lost", () => {
     const observation = managed({});
-    expect(told(observation)).toBeUndefined();
+    expect(certificateFinding(observation)).toBeUndefined();
     expect(decide(observation).steps.map(({ kind }) => kind)).not.toContain('authority');
     const own = configMaps(observation).find(({ metadata }) => metadata.name === 'organization-ca')!;
     expect(own.data).toEqual({ 'ca.crt': pemOf('alpha') });
@@ -70,9 +69,7 @@ describe('a cert-manager issuer', () => {
     const status = statusOf(before, decide(before));
     expect(status.certificates).toContainEqual(expect.objectContaining({ name: 'demo-alpha/organization-ca' }));
     const observation = withCaPem(observe(consortium({}, status)));
-    const absent = observation.organizations.map(
-      (one): ObservedOrganization => ({ ...one, authority: { kind: 'absent' } }),
-    );
+    const absent = observation.organizations.map((one): ObservedOrganization => ({ ...one, ca: { kind: 'absent' } }));
     const after = decide({ ...observation, organizations: absent });
     expect(after.findings).toEqual([]);
     expect(after.steps.filter(({ kind }) => kind === 'authority')).toHaveLength(4);
@@ -82,7 +79,7 @@ describe('a cert-manager issuer', () => {
     const status = { organizations: [{ name: 'bravo', caNotAfter: '2036-01-01T00:00:00Z' }] };
     const observation = managed({}, (name) => (name === 'bravo' ? { bundle: undefined, problem: 'no issuer' } : {}));
     const known = { ...observation, consortium: { ...observation.consortium, status } as Observation['consortium'] };
-    expect(told(known)).toMatchObject({
+    expect(certificateFinding(known)).toMatchObject({
       kind: 'waiting',
       reason: 'IssuerNotReady',
       message: expect.stringMatching(/bravo.*no issuer/),
@@ -93,7 +90,7 @@ describe('a cert-manager issuer', () => {
   describe.each([
     ['a ClusterIssuer', () => managed({ issuerRef: { name: 'all', kind: 'ClusterIssuer' } }), 'ClusterIssuer all'],
     ['two issuers that share a CA', () => managed({}, () => ({ bundle: pemOf('alpha') })), 'alpha and bravo'],
-  ])('%s', (_, make, words) => {
+  ])('%s', (_, make, expectedText) => {
     const production = () => {
       const observation = make();
       const spec = { ...observation.consortium.spec, environment: 'Production' as const };
@@ -101,29 +98,29 @@ describe('a cert-manager issuer', () => {
     };
 
     it('is refused outside Development, and its CA is not published', () => {
-      expect(told(production())).toMatchObject({ kind: 'stalled', reason: 'AuthorityShared' });
-      expect(told(production())?.message).toContain(words);
-      expect(told(production())?.message).toContain('kind: Issuer');
+      expect(certificateFinding(production())).toMatchObject({ kind: 'stalled', reason: 'AuthorityShared' });
+      expect(certificateFinding(production())?.message).toContain(expectedText);
+      expect(certificateFinding(production())?.message).toContain('kind: Issuer');
       expect(configMaps(production())).toEqual([]);
     });
 
     it('is accepted in Development and reported as AuthorityShared', () => {
-      expect(told(make())).toBeUndefined();
+      expect(certificateFinding(make())).toBeUndefined();
       const condition = statusOf(make(), decide(make())).conditions?.find(({ type }) => type === 'CertificatesValid');
       expect(condition).toMatchObject({ status: 'True', reason: 'AuthorityShared' });
-      expect(condition?.message).toContain(words);
+      expect(condition?.message).toContain(expectedText);
     });
   });
 });
 
 describe('a CA rotation', () => {
   const remote = { name: 'echo', hosted: false, remote: { enodes: [], tesseraUrls: ['https://echo.example/'] } };
-  const spread = (annotations?: Record<string, string>) => {
+  const rotating = (annotations?: Record<string, string>) => {
     const base = observe(consortium({ organizations: [...organizations.map((name) => ({ name })), remote] }));
     const state = { current: pemOf('alpha'), next: pemOf('next'), trustedSince: new Date(now.getTime() - 3_600_000) };
     const rotation = { state, untrusting: [], holding: [] };
     const real = organizations.reduce(
-      (all, name) => withOrganization(all, name, { authority: { kind: 'present', value: pemOf(name) } }),
+      (all, name) => withOrganization(all, name, { ca: { kind: 'present', value: pemOf(name) } }),
       withCaPem(base),
     );
     const observation = withOrganization(real, 'alpha', { rotation });
@@ -135,14 +132,14 @@ describe('a CA rotation', () => {
     '';
 
   it('waits until an annotation confirms that remote organizations trust the new CA', () => {
-    expect(message(spread())).toMatch(/\becho\b.*kubectl annotate consortium demo/);
-    const word = /(quorum-operator\.io\/authority-accepted)=([0-9a-f]{16})/.exec(message(spread()))!;
-    expect(message(spread({ [word[1]!]: `0000000000000000, ${word[2]}` }))).toContain('issuing');
-    expect(message(spread({ [word[1]!]: '0000000000000000' }))).toMatch(/\becho\b/);
+    expect(message(rotating())).toMatch(/\becho\b.*kubectl annotate consortium demo/);
+    const annotation = /(quorum-operator\.io\/authority-accepted)=([0-9a-f]{16})/.exec(message(rotating()))!;
+    expect(message(rotating({ [annotation[1]!]: `0000000000000000, ${annotation[2]}` }))).toContain('issuing');
+    expect(message(rotating({ [annotation[1]!]: '0000000000000000' }))).toMatch(/\becho\b/);
   });
 
   it("puts the old and the new CA in every organization's bundle", () => {
-    const bundles = configMaps(spread()).filter(({ metadata }) => metadata.name === 'members-ca');
+    const bundles = configMaps(rotating()).filter(({ metadata }) => metadata.name === 'members-ca');
     expect(bundles).toHaveLength(organizations.length);
     for (const { data } of bundles) {
       expect(data?.['ca.crt']).toContain(pemOf('alpha'));
@@ -152,7 +149,7 @@ describe('a CA rotation', () => {
 });
 
 it('reports a CA that is not yet valid', async () => {
-  const early = await createAuthority({ commonName: 'early', now: new Date(now.getTime() + 86_400_000), days: 365 });
+  const early = await createCa({ commonName: 'early', now: new Date(now.getTime() + 86_400_000), days: 365 });
   const observation = managed({}, (name) => (name === 'alpha' ? { bundle: early.certificatePem } : {}));
   expect(statusOf(observation, decide(observation)).conditions).toContainEqual(
     expect.objectContaining({

@@ -108,9 +108,9 @@ async function writesOf(name: string): Promise<string[]> {
 /** Waits for two seconds without writes, so that reconciles triggered by the operator's own writes have finished. */
 async function quiet(name: string): Promise<string[]> {
   for (let last = -1; ; ) {
-    const made = await writesOf(name);
-    if (made.length === last) return made;
-    last = made.length;
+    const recorded = await writesOf(name);
+    if (recorded.length === last) return recorded;
+    last = recorded.length;
     await sleep(2000);
   }
 }
@@ -360,9 +360,15 @@ describe('a Consortium', () => {
     await running[0]!.deps.events.flush();
     const { items } = await client.list(EVENTS, { namespace: 'default' });
     const ours = items.filter((event) => event.regarding?.name === name);
-    const told = new Set(ours.map((event) => event.reason));
-    for (const word of ['NamespaceCreated', 'AuthorityCreated', 'NodeKeyCreated', 'GenesisCreated', 'KeyLost'])
-      expect(told).toContain(word);
+    const emitted = new Set(ours.map((event) => event.reason));
+    for (const expectedReason of [
+      'NamespaceCreated',
+      'AuthorityCreated',
+      'NodeKeyCreated',
+      'GenesisCreated',
+      'KeyLost',
+    ])
+      expect(emitted).toContain(expectedReason);
     const secret = await child(SECRETS, name, 'alpha', 'alpha-validator-nodekey');
     expect(JSON.stringify(ours)).not.toContain(secretText(secret, 'nodekey'));
   });

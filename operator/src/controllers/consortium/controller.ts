@@ -21,7 +21,7 @@ import type { Claim } from '../../domain/directory/claims.ts';
 import { ensureMonitoringAccess } from '../../domain/monitoring/access.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { certificateMetrics } from '../../domain/pki/metrics.ts';
-import { ensureOperatorAuthority, type OperatorAuthority } from '../../domain/pki/operator-authority.ts';
+import { ensureOperatorCa, type OperatorCa } from '../../domain/pki/operator-authority.ts';
 import { type Reason, reasons, waiting } from '../../domain/reasons/consortium.ts';
 import { VALIDATORS_AGREED } from '../../domain/voting/words.ts';
 import { followNamespace } from '../../domain/workload/follow.ts';
@@ -41,11 +41,11 @@ import { applyProbes } from './managed.ts';
 import { memberDirectory } from './members.ts';
 import type { Observation } from './observation.ts';
 import { perform } from './perform.ts';
-import { rotateAuthorities } from './rotate.ts';
+import { rotateCas } from './rotate.ts';
 import { statusOf, statusOfFailure, statusOfSuspended, validatorsAgreed, verdictOf } from './status.ts';
 import { transitionMetrics } from './transitions/metrics.ts';
 import { awaitsTransition, TRANSITION_READY, transitionReady } from './transitions/status.ts';
-import { type Standing, VotesElsewhere } from './validators/controller.ts';
+import { RemoteValidatorVotes, type VoteState } from './validators/controller.ts';
 
 type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
 
@@ -77,7 +77,7 @@ const UNWATCHED: ReadonlySet<Reason> = new Set([
 const RECHECK_SECONDS = 30;
 
 /** Voting states that need user action. */
-const NEEDS_SOMEBODY: ReadonlySet<Reason> = new Set([
+const NEEDS_USER_ACTION: ReadonlySet<Reason> = new Set([
   reasons.RemovalNeedsConfirmation,
   reasons.JoiningNeedsConfirmation,
   reasons.RemovalWouldHalt,
@@ -85,7 +85,7 @@ const NEEDS_SOMEBODY: ReadonlySet<Reason> = new Set([
 ]);
 
 /** Requeue delay while a transition is pending. No watch event signals that its block is approaching. */
-const TRANSITION_LOOK_MS = 15_000;
+const TRANSITION_REQUEUE_MS = 15_000;
 
 /**
  * Pause between reconciles. Each new node changes the directory that all nodes read, so the pause batches those
@@ -97,13 +97,13 @@ const REST_MS = 250;
  * Creates the controller that prepares each organization's namespace, keys, CAs, genesis and member directory.
  * @param votes state of the votes on remote validators, which a separate controller conducts
  */
-export function consortiumController(deps: ControllerDeps, votes = new VotesElsewhere(deps)): Controller {
+export function consortiumController(deps: ControllerDeps, votes = new RemoteValidatorVotes(deps)): Controller {
   const { informers } = deps;
   const consortiums = informers.of(CONSORTIUMS);
   const members = (object: QuorumNode | TesseraNode): Key[] =>
     object.spec?.consortiumRef?.name ? [{ name: object.spec.consortiumRef.name }] : [];
   // Any Consortium change requeues the Consortiums that lost a namespace conflict.
-  const rivals = (): Key[] =>
+  const conflicting = (): Key[] =>
     consortiums.list().flatMap((consortium) => {
       const condition = getCondition(consortium.status?.conditions, 'NamespacesReady');
       return condition?.reason === reasons.NamespaceConflict ? [keyOf(consortium)] : [];
@@ -129,7 +129,7 @@ export function consortiumController(deps: ControllerDeps, votes = new VotesElse
     LIMITRANGES,
   ];
   const watches: Watch[] = [
-    { informer: consortiums, keys: rivals },
+    { informer: consortiums, keys: conflicting },
     { informer: informers.of(QUORUMNODES), keys: members },
     { informer: informers.of(TESSERANODES), keys: members },
     ...owned.map((type) => ({ informer: informers.of(type), keys: ownedKeys })),
@@ -141,14 +141,14 @@ export function consortiumController(deps: ControllerDeps, votes = new VotesElse
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
-    restMs: REST_MS,
+    debounceMs: REST_MS,
     reconcile: async (key) => {
       const consortium = consortiums.get(key);
-      if (consortium === undefined) return untilEnd(deps, await endEmergencies(deps, goneConsortium(key)));
+      if (consortium === undefined) return requeueAtExpiry(deps, await endEmergencies(deps, deletedConsortium(key)));
       return reconcileConsortium(deps, consortium, votes);
     },
   });
-  votes.onNews((key) => controller.enqueue(key));
+  votes.onChange((key) => controller.enqueue(key));
   return controller;
 }
 
@@ -156,10 +156,10 @@ export function consortiumController(deps: ControllerDeps, votes = new VotesElse
  * Maps a Consortium's children, node key Secrets and peer Services to the Consortium. Node certificates are ignored.
  */
 function ownedKeys(object: KubeObject): Key[] {
-  const { labels: held = {}, name } = object.metadata;
-  const consortium = held[labels.consortium];
+  const { labels: objectLabels = {}, name } = object.metadata;
+  const consortium = objectLabels[labels.consortium];
   const relevant =
-    object.kind === 'Namespace' || held[labels.component] === 'consortium' || /-(nodekey|p2p)$/.test(name);
+    object.kind === 'Namespace' || objectLabels[labels.component] === 'consortium' || /-(nodekey|p2p)$/.test(name);
   return consortium !== undefined && relevant ? [{ name: consortium }] : [];
 }
 
@@ -170,7 +170,7 @@ function ownedKeys(object: KubeObject): Key[] {
 export async function reconcileConsortium(
   deps: ControllerDeps,
   consortium: Consortium,
-  votes?: VotesElsewhere,
+  votes?: RemoteValidatorVotes,
 ): Promise<Outcome> {
   const rejections = new Rejections(deps, CONSORTIUMS, consortium);
   return rejections.during(() => reconcile({ ...deps, rejections }, consortium, votes), FAILED);
@@ -179,19 +179,19 @@ export async function reconcileConsortium(
 async function reconcile(
   deps: ConsortiumDeps,
   consortium: Consortium,
-  votes: VotesElsewhere | undefined,
+  votes: RemoteValidatorVotes | undefined,
 ): Promise<Outcome> {
   // Deleting a Consortium removes nothing. Keys, data and the policies that protect them outlive it.
   if (consortium.metadata.deletionTimestamp !== undefined)
-    return untilEnd(deps, await endEmergencies(deps, consortium));
+    return requeueAtExpiry(deps, await endEmergencies(deps, consortium));
   if (consortium.spec.suspend === true) {
     const open = await watchEmergencies(deps, consortium);
     const status = statusOfSuspended(consortium, deps.now(), emergencyCondition(deps, open));
     await deps.rejections.report(status, undefined);
-    return untilEnd(deps, open);
+    return requeueAtExpiry(deps, open);
   }
   try {
-    return await bringAbout(deps, consortium, votes?.standing(consortium.metadata.name));
+    return await converge(deps, consortium, votes?.state(consortium.metadata.name));
   } catch (error) {
     // A failed reconcile must not leave break-glass access open. Only the original error is rethrown.
     await endEmergencies(deps, consortium).catch(() => {});
@@ -205,7 +205,7 @@ async function reconcile(
  * Requeues for the next break-glass expiry. Only the operator enforces it, so this applies to suspended and deleted
  * Consortiums too.
  */
-function untilEnd({ now }: ControllerDeps, open: readonly Emergency[]): Outcome {
+function requeueAtExpiry({ now }: ControllerDeps, open: readonly Emergency[]): Outcome {
   const ending = breakGlassDue(open);
   return ending ? { kind: 'requeue', afterSeconds: secondsUntil(ending, now()) } : { kind: 'done' };
 }
@@ -213,16 +213,16 @@ function untilEnd({ now }: ControllerDeps, open: readonly Emergency[]): Outcome 
 /**
  * Placeholder for a deleted Consortium, used as the subject of events. Its namespaces and their policies still exist.
  */
-function goneConsortium({ name }: Key): Consortium {
+function deletedConsortium({ name }: Key): Consortium {
   return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium;
 }
 
 /** After a rejection the remaining writes are skipped, and the status is still built from what can be observed. */
-async function bringAbout(deps: ConsortiumDeps, consortium: Consortium, votes: Standing | undefined): Promise<Outcome> {
-  const operatorAuthority = await ensureOperatorAuthority(deps);
-  const claims = await lay(deps, consortium, await gatherClaims(deps, consortium));
+async function converge(deps: ConsortiumDeps, consortium: Consortium, votes: VoteState | undefined): Promise<Outcome> {
+  const operatorCa = await ensureOperatorCa(deps);
+  const claims = await prepareNamespaces(deps, consortium, await gatherClaims(deps, consortium));
   await write(deps, () => applyProbes(deps, consortium, claims));
-  const { observation: gathered, decision } = await settle(deps, consortium, claims, operatorAuthority);
+  const { observation: gathered, decision } = await createMissing(deps, consortium, claims, operatorCa);
   const observation = { ...gathered, votes };
   const wanted = Map.groupBy(
     children(observation, memberDirectory(observation), decision.forks),
@@ -233,7 +233,7 @@ async function bringAbout(deps: ConsortiumDeps, consortium: Consortium, votes: S
   const emergencies =
     (await deps.rejections.attempt(() => watchEmergencies(deps, consortium))) ?? openEmergencies(deps, consortium);
   const stopped = decision.findings.some(({ kind }) => kind === 'stalled');
-  const due = stopped ? undefined : await write(deps, () => rotateAuthorities(deps, consortium, observation));
+  const due = stopped ? undefined : await write(deps, () => rotateCas(deps, consortium, observation));
   return report(deps, observation, decision, due, emergencies);
 }
 
@@ -245,13 +245,17 @@ async function write<T>({ rejections }: ConsortiumDeps, step: () => Promise<T>):
  * Applies namespaces and RoleBindings, in parallel per organization. Nothing in a namespace is readable before this.
  * @returns the claims, marked as blocked where a rejected write left the namespace unreadable
  */
-async function lay(deps: ConsortiumDeps, consortium: Consortium, claims: readonly Claim[]): Promise<Claim[]> {
+async function prepareNamespaces(
+  deps: ConsortiumDeps,
+  consortium: Consortium,
+  claims: readonly Claim[],
+): Promise<Claim[]> {
   const unusable = new Set<string>();
   const unblocked = claims.filter(({ state }) => state !== 'blocked');
   await Promise.all(
     unblocked.map(async (claim) => {
-      const laid = await deps.rejections.attempt(() => layOne(deps, consortium, claim).then(() => true));
-      if (!laid && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
+      const prepared = await deps.rejections.attempt(() => prepareNamespace(deps, consortium, claim).then(() => true));
+      if (!prepared && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
     }),
   );
   return claims.map((claim) => {
@@ -261,7 +265,7 @@ async function lay(deps: ConsortiumDeps, consortium: Consortium, claims: readonl
   });
 }
 
-async function layOne(deps: ControllerDeps, consortium: Consortium, claim: Claim): Promise<void> {
+async function prepareNamespace(deps: ControllerDeps, consortium: Consortium, claim: Claim): Promise<void> {
   const before = deps.informers.of(NAMESPACES).get({ name: claim.namespace });
   const [changed] = await applyAll(deps, foundation(consortium, claim, { ...deps.config }));
   // Emit an event only for the first claim, not when an edited label is restored.
@@ -271,20 +275,20 @@ async function layOne(deps: ControllerDeps, consortium: Consortium, claim: Claim
     deps.events.event(consortium, {
       type: 'Normal',
       reason,
-      message: `${verb} namespace ${claim.namespace} for ${claim.segment ? 'the Tessera nodes of ' : ''}organization ${claim.organization.name}.`,
+      message: `${verb} namespace ${claim.namespace} for ${claim.isTesseraNamespace ? 'the Tessera nodes of ' : ''}organization ${claim.organization.name}.`,
     });
   }
   await deps.informers.addNamespace(claim.namespace);
 }
 
-async function settle(
+async function createMissing(
   deps: ConsortiumDeps,
   consortium: Consortium,
   claims: readonly Claim[],
-  operatorAuthority: OperatorAuthority,
+  operatorCa: OperatorCa,
 ): Promise<{ observation: Observation; decision: Decision }> {
   for (let round = 1; ; round += 1) {
-    const observation = await gather(deps, consortium, claims, operatorAuthority);
+    const observation = await gather(deps, consortium, claims, operatorCa);
     const decision = decide(observation);
     if (decision.steps.length === 0 || round === MAX_ROUNDS || deps.rejections.interrupted)
       return { observation, decision };
@@ -318,8 +322,8 @@ async function report(
     outranksRejection(verdict) ? verdict : FAILED,
   );
   warnOfAttestations(deps, consortium, observation.now);
-  tellOfTransitions(deps, observation, decision);
-  tellOfVotes(deps, observation);
+  emitTransitionEvent(deps, observation, decision);
+  emitVoteEvent(deps, observation);
   warnOfSourceChange(deps, observation, decision);
   if (
     verdict.kind === 'stalled' &&
@@ -335,13 +339,13 @@ async function report(
   if (verdict.kind === 'stalled' && ending === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
   const times = [
-    observation.operatorAuthority.renewAt,
+    observation.operatorCa.renewAt,
     ...(due ? [due] : []),
     ...(attestations ? [attestations] : []),
     ...(ending ? [ending] : []),
     ...(polled ? [new Date(observation.now.getTime() + RECHECK_SECONDS * 1000)] : []),
     ...(decision.forks && awaitsTransition(decision.forks)
-      ? [new Date(observation.now.getTime() + TRANSITION_LOOK_MS)]
+      ? [new Date(observation.now.getTime() + TRANSITION_REQUEUE_MS)]
       : []),
   ].map((time) => time.getTime());
   return { kind: 'requeue', afterSeconds: secondsUntil(new Date(Math.min(...times)), observation.now) };
@@ -359,7 +363,7 @@ function warnOfSourceChange(deps: ControllerDeps, observation: Observation, deci
  * Emits an event when condition TransitionReady changes. It is a warning if a node is not ready and the block is near
  * or past.
  */
-function tellOfTransitions(deps: ControllerDeps, observation: Observation, { forks }: Decision): void {
+function emitTransitionEvent(deps: ControllerDeps, observation: Observation, { forks }: Decision): void {
   const { consortium } = observation;
   const condition = forks && transitionReady(observation, forks);
   const before = getCondition(consortium.status?.conditions, TRANSITION_READY);
@@ -374,13 +378,13 @@ function tellOfTransitions(deps: ControllerDeps, observation: Observation, { for
 }
 
 /** Emits an event when a vote on a remote validator starts or is blocked. */
-function tellOfVotes(deps: ControllerDeps, observation: Observation): void {
+function emitVoteEvent(deps: ControllerDeps, observation: Observation): void {
   const { consortium } = observation;
   const condition = validatorsAgreed(observation);
   const before = getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
   if (!condition || before?.reason === condition.reason) return;
   const { reason, message } = condition as { reason: Reason; message: string };
-  const type = NEEDS_SOMEBODY.has(reason) ? 'Warning' : 'Normal';
+  const type = NEEDS_USER_ACTION.has(reason) ? 'Warning' : 'Normal';
   deps.events.event(consortium, { type, reason, message, action: 'Vote' });
 }
 

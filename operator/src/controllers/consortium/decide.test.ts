@@ -13,7 +13,7 @@ import { headline } from '../../domain/reasons/consortium.ts';
 import { decide } from './decide.ts';
 import { genesisData, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
 import type { Observation } from './observation.ts';
-import { parseSeats } from './seats.ts';
+import { parseGenesisValidators } from './seats.ts';
 
 function knownGenesis(observation: Observation): KnownGenesis {
   const genesis = resolveGenesis(observation);
@@ -49,7 +49,7 @@ describe('a new network', () => {
     const empty = observe();
     const nothing: Observation = {
       ...empty,
-      organizations: empty.organizations.map((organization) => ({ ...organization, authority: absent })),
+      organizations: empty.organizations.map((organization) => ({ ...organization, ca: absent })),
       nodes: empty.nodes.map(({ clusterIP: _, ...node }) => ({ ...node, key: absent })),
     };
     expect(outcome(nothing)).toEqual([
@@ -153,17 +153,22 @@ describe('a missing node key', () => {
   describe('with the record of genesis validators', () => {
     /** bravo-validator was voted out and deleted. alpha-second is newly declared and has no QuorumNode yet. */
     const replaced = (status?: Parameters<typeof consortium>[1]) => {
-      const seats = organizations.map((organization) => [organization, `${organization}-validator`] as const);
+      const genesisValidators = organizations.map(
+        (organization) => [organization, `${organization}-validator`] as const,
+      );
       const validators = [
-        ...seats.filter(([organization]) => organization !== 'bravo'),
+        ...genesisValidators.filter(([organization]) => organization !== 'bravo'),
         ['alpha', 'alpha-second'] as const,
       ];
       const of = consortium({ validators: validators.map(([organization, node]) => ({ organization, node })) }, status);
       return withNode(storeGenesis(observe(of), genesis.text), 'alpha-second', { key: absent });
     };
-    const withSeats = (observation: Observation, genesisSeats = genesis.seats): Observation => ({
+    const withGenesisValidators = (observation: Observation, recorded = genesis.namedValidators): Observation => ({
       ...observation,
-      organizations: observation.organizations.map((organization) => ({ ...organization, genesisSeats })),
+      organizations: observation.organizations.map((organization) => ({
+        ...organization,
+        genesisValidators: recorded,
+      })),
     });
     const here = {
       genesis: recordedGenesis,
@@ -171,16 +176,16 @@ describe('a missing node key', () => {
     };
 
     it('is created for a new validator after a genesis validator was removed, with or without a status', () => {
-      expect(outcome(withSeats(replaced(here)))).toEqual([undefined, ['nodeKey']]);
-      expect(outcome(withSeats(replaced()))).toEqual([undefined, ['nodeKey']]);
+      expect(outcome(withGenesisValidators(replaced(here)))).toEqual([undefined, ['nodeKey']]);
+      expect(outcome(withGenesisValidators(replaced()))).toEqual([undefined, ['nodeKey']]);
     });
 
     it('is KeyLost for a genesis validator even without other evidence', () => {
-      const message = headline(decide(gone(withSeats(storeGenesis(observe())))).findings)?.message;
+      const message = headline(decide(gone(withGenesisValidators(storeGenesis(observe())))).findings)?.message;
       expect(message).toMatch(new RegExp(`genesis.*${recordedValidators[1]!.address}`));
       // The validator was removed and declared again. The status no longer lists it, but the genesis does.
       const status = { ...here, genesis: recordedGenesis };
-      const again = gone(withSeats(storeGenesis(observe(consortium({}, status)), genesis.text)));
+      const again = gone(withGenesisValidators(storeGenesis(observe(consortium({}, status)), genesis.text)));
       expect(outcome(again)).toEqual(['KeyLost', []]);
     });
 
@@ -192,29 +197,29 @@ describe('a missing node key', () => {
     });
 
     it('stores the record with the genesis, and recovers it from any copy or by recomputing', () => {
-      const seats = JSON.parse(genesisData(genesis)['validators.json']!);
-      expect(seats).toEqual(
+      const genesisValidators = JSON.parse(genesisData(genesis)['validators.json']!);
+      expect(genesisValidators).toEqual(
         Object.fromEntries(
           recordedValidators.map(({ organization, node, address }) => [`${organization}/${node}`, address]),
         ),
       );
-      expect(parseSeats(genesisData(genesis)['validators.json'])).toEqual(genesis.seats);
-      const oneLeft = withOrganization(withSeats(replaced(here), undefined), 'charlie', {
-        genesisSeats: genesis.seats,
+      expect(parseGenesisValidators(genesisData(genesis)['validators.json'])).toEqual(genesis.namedValidators);
+      const oneLeft = withOrganization(withGenesisValidators(replaced(here), undefined), 'charlie', {
+        genesisValidators: genesis.namedValidators,
       });
-      expect(knownGenesis(oneLeft).seats).toEqual(genesis.seats);
+      expect(knownGenesis(oneLeft).namedValidators).toEqual(genesis.namedValidators);
       const status = { genesis: recordedGenesis, validators: recordedValidators };
-      expect(knownGenesis(observe(consortium({}, status))).seats).toEqual(genesis.seats);
+      expect(knownGenesis(observe(consortium({}, status))).namedValidators).toEqual(genesis.namedValidators);
     });
 
     it.each(['', '[1]', '{"a/b":1}', '{"a/b":"0xZZ"}', '{'])('treats the malformed record %j as absent', (text) => {
-      expect(parseSeats(text)).toBeUndefined();
+      expect(parseGenesisValidators(text)).toBeUndefined();
     });
   });
 
   it('blocks the creation of any other key, CA or genesis', () => {
     const base = gone(observe(consortium({}, { genesis: recordedGenesis, validators: recordedValidators })));
-    expect(outcome(withOrganization(base, 'delta', { authority: absent }))).toEqual(['KeyLost', []]);
+    expect(outcome(withOrganization(base, 'delta', { ca: absent }))).toEqual(['KeyLost', []]);
   });
 });
 
@@ -248,9 +253,9 @@ describe('a wrong or invalid Secret', () => {
         { ...running.consortium.status, organizations: [{ name: 'alpha', caNotAfter: '2036-01-01T00:00:00Z' }] },
       ),
     };
-    expect(outcome(withOrganization(known, 'alpha', { authority: absent }))).toEqual(['KeyLost', []]);
-    expect(outcome(withOrganization(known, 'bravo', { authority: absent }))).toEqual([undefined, ['authority']]);
-    expect(outcome(withOrganization(known, 'bravo', { authority: { kind: 'invalid', message: 'no' } }))).toEqual([
+    expect(outcome(withOrganization(known, 'alpha', { ca: absent }))).toEqual(['KeyLost', []]);
+    expect(outcome(withOrganization(known, 'bravo', { ca: absent }))).toEqual([undefined, ['authority']]);
+    expect(outcome(withOrganization(known, 'bravo', { ca: { kind: 'invalid', message: 'no' } }))).toEqual([
       'AuthorityInvalid',
       [],
     ]);
@@ -315,8 +320,8 @@ describe('the genesis of a running network', () => {
 
   it('is not adopted by a Consortium with a different chain ID or settings', () => {
     expect(outcome(storeGenesis(observe(consortium({ chainId: 5 })), genesis.text))[0]).toBe('ChainIdMismatch');
-    const patient = consortium({ consensus: { requestTimeoutSeconds: 5 } });
-    expect(outcome(storeGenesis(observe(patient), genesis.text))[0]).toBe('GenesisConflict');
+    const longerTimeout = consortium({ consensus: { requestTimeoutSeconds: 5 } });
+    expect(outcome(storeGenesis(observe(longerTimeout), genesis.text))[0]).toBe('GenesisConflict');
   });
 });
 

@@ -3,7 +3,7 @@ import { certificatesOf } from '../../domain/pki/inspect.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import { type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
-import { seatName } from './seats.ts';
+import { validatorName } from './seats.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
 /** One step that creates an object which is never overwritten, or discards an unused genesis. */
@@ -31,8 +31,8 @@ export interface Decision {
 /** One check. Returns no findings if it passes. */
 export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly Finding[];
 
-export const namespacesOurs: Policy = ({ claims, segments = [] }) =>
-  [...claims, ...segments].flatMap((claim) => claim.finding ?? []);
+export const namespacesOwned: Policy = ({ claims, tesseraClaims = [] }) =>
+  [...claims, ...tesseraClaims].flatMap((claim) => claim.finding ?? []);
 
 export const discoverySupported: Policy = ({ consortium }) =>
   consortium.spec.discovery === 'Enabled'
@@ -45,23 +45,23 @@ export const discoverySupported: Policy = ({ consortium }) =>
       ]
     : [];
 
-export const authoritiesUsable: Policy = ({ organizations }) =>
-  organizations.flatMap(({ namespace, authority }) =>
-    authority.kind === 'invalid'
+export const casUsable: Policy = ({ organizations }) =>
+  organizations.flatMap(({ namespace, ca }) =>
+    ca.kind === 'invalid'
       ? [
           stalled(
             'certificates',
             reasons.AuthorityInvalid,
-            `Secret ${namespace}/organization-ca is invalid: ${authority.message.replace(/\.$/, '')}. Restore it from your backup.`,
+            `Secret ${namespace}/organization-ca is invalid: ${ca.message.replace(/\.$/, '')}. Restore it from your backup.`,
           ),
         ]
       : [],
   );
 
-export const authoritiesNotLost: Policy = ({ consortium, organizations }) =>
-  organizations.flatMap(({ name, namespace, authority, managed }) => {
+export const casNotLost: Policy = ({ consortium, organizations }) =>
+  organizations.flatMap(({ name, namespace, ca, managed }) => {
     const known = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
-    if (authority.kind !== 'absent' || managed || known === undefined) return [];
+    if (ca.kind !== 'absent' || managed || known === undefined) return [];
     return [
       stalled(
         'certificates',
@@ -82,8 +82,8 @@ export const issuersReady: Policy = ({ organizations }) =>
  * Requires a separate CA per organization, because Tessera and the database accept any certificate from the
  * organization's CA. A ClusterIssuer serves anyone who can create a Certificate in the cluster.
  */
-export const authoritiesOwn: Policy = (observation) => {
-  const shared = sharedAuthority(observation);
+export const casNotShared: Policy = (observation) => {
+  const shared = sharedCaProblem(observation);
   return shared === undefined || mayBeTrusted(observation)
     ? []
     : [
@@ -96,7 +96,7 @@ export const authoritiesOwn: Policy = (observation) => {
 };
 
 /** Explains why organizations share a CA. Returns undefined if each has its own. */
-export function sharedAuthority({ consortium, organizations }: Observation): string | undefined {
+export function sharedCaProblem({ consortium, organizations }: Observation): string | undefined {
   const { spec } = consortium;
   if (spec.issuerRef?.kind === 'ClusterIssuer')
     return `spec.issuerRef names ClusterIssuer ${spec.issuerRef.name}, so all organizations share one CA.`;
@@ -114,7 +114,7 @@ export function sharedAuthority({ consortium, organizations }: Observation): str
 
 /** Whether the organizations' CAs may be published. A shared CA is allowed only in Development. */
 export function mayBeTrusted(observation: Observation): boolean {
-  return observation.consortium.spec.environment === 'Development' || sharedAuthority(observation) === undefined;
+  return observation.consortium.spec.environment === 'Development' || sharedCaProblem(observation) === undefined;
 }
 
 export const keysValid: Policy = (observation) =>
@@ -150,7 +150,7 @@ export const keysNotLost: Policy = (observation, genesis) =>
   });
 
 /** Requires the existing validator keys of an imported network. None is created before the genesis is recorded. */
-export const keysBrought: Policy = ({ consortium, nodes }) => {
+export const importedKeysProvided: Policy = ({ consortium, nodes }) => {
   if (!consortium.spec.genesis.import || consortium.status?.genesis) return [];
   return nodes
     .filter((node) => node.declared && node.key.kind === 'absent' && !node.volume)
@@ -192,14 +192,14 @@ export const addressesKnown: Policy = (observation) =>
   );
 
 const policies: readonly Policy[] = [
-  namespacesOurs,
+  namespacesOwned,
   discoverySupported,
-  authoritiesUsable,
-  authoritiesNotLost,
-  authoritiesOwn,
+  casUsable,
+  casNotLost,
+  casNotShared,
   issuersReady,
   keysValid,
-  keysBrought,
+  importedKeysProvided,
   keysNotLost,
   keysUnchanged,
   genesisKnown,
@@ -231,7 +231,7 @@ function nextSteps(observation: Observation, genesis: GenesisResolution): Step[]
   const { organizations } = observation;
   const keys: Step[] = [
     ...organizations
-      .filter(({ authority, managed }) => authority.kind === 'absent' && !managed)
+      .filter(({ ca, managed }) => ca.kind === 'absent' && !managed)
       .map(({ name, namespace }) => ({ kind: 'authority' as const, organization: name, namespace })),
     ...hostedValidators(observation)
       .filter((node) => node.key.kind === 'absent' && isNew(node, observation.consortium))
@@ -260,20 +260,20 @@ function proofOfKey(observation: Observation, genesis: GenesisResolution, node: 
   if (address) return `the validator already has address ${address}`;
   if (node.volume) return `the validator already has volume ${node.namespace}/data-${node.name}-0`;
   if (genesis.kind !== 'known') return undefined;
-  if (genesis.seats) {
-    const seat = genesis.seats[seatName({ organization: node.organization, node: node.name })];
-    return seat && `the genesis lists the validator as ${seat}`;
+  if (genesis.namedValidators) {
+    const genesisAddress = genesis.namedValidators[validatorName({ organization: node.organization, node: node.name })];
+    return genesisAddress && `the genesis lists the validator as ${genesisAddress}`;
   }
   // The genesis was stored without its validator names. A status that records the genesis also records its validators.
   if (observation.consortium.status?.genesis) return undefined;
-  const unheld = unheldValidators(observation, genesis);
-  return unheld.length > 0
-    ? `the genesis lists validators with no key in this cluster: ${unheld.join(', ')}`
+  const withoutKey = validatorsWithoutKey(observation, genesis);
+  return withoutKey.length > 0
+    ? `the genesis lists validators with no key in this cluster: ${withoutKey.join(', ')}`
     : undefined;
 }
 
 /** Lists genesis validators that have no key in this cluster and are not declared by address. */
-function unheldValidators(observation: Observation, genesis: KnownGenesis): string[] {
+function validatorsWithoutKey(observation: Observation, genesis: KnownGenesis): string[] {
   const held = new Set([
     ...observation.nodes.flatMap((node) => identityOf(node)?.address ?? []),
     ...observation.organizations.flatMap(({ keyAddresses }) => keyAddresses ?? []),

@@ -23,7 +23,7 @@ const DEBUGGED = ' Debug containers: ';
  */
 export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
   const open = await endEmergencies(deps, consortium);
-  tell(deps, consortium, open);
+  emitEvents(deps, consortium, open);
   return open;
 }
 
@@ -51,20 +51,20 @@ export function openEmergencies(deps: EmergencyDeps, consortium: Consortium): Em
  * Emits events only for entries missing from the stored BreakGlass condition, so an operator restart does not repeat
  * them.
  */
-function tell(
+function emitEvents(
   { informers, events }: Pick<ControllerDeps, 'informers' | 'events'>,
   consortium: Consortium,
   open: readonly Emergency[],
 ): void {
-  const told = getCondition(consortium.status?.conditions, BREAK_GLASS)?.message ?? '';
+  const reported = getCondition(consortium.status?.conditions, BREAK_GLASS)?.message ?? '';
   for (const emergency of open) {
     const message = breakGlassOpen([emergency])!.message;
-    if (!told.includes(message))
+    if (!reported.includes(message))
       events.event(consortium, { type: 'Warning', reason: reasons.BreakGlassOpened, message });
   }
   for (const { namespace, by } of open) {
     for (const container of debugContainers(informers.of(PODS).list(namespace))) {
-      if (told.includes(container)) continue;
+      if (reported.includes(container)) continue;
       const message = `A debug container was added to pod ${container}. Break-glass access to namespace ${namespace} was declared by ${by}. Delete the pod when the emergency is over.`;
       events.event(consortium, { type: 'Warning', reason: reasons.BreakGlassUsed, message });
     }

@@ -19,13 +19,13 @@ export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
     const [namespace = '', name = ''] = path.split('/');
     return { namespace, name, notAfter };
   });
-  const elsewhere = spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
-  const authorities = (status?.organizations ?? []).flatMap(({ name, caNotAfter: notAfter }) =>
-    notAfter !== undefined && elsewhere.includes(name)
+  const remoteNames = spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
+  const remoteCas = (status?.organizations ?? []).flatMap(({ name, caNotAfter: notAfter }) =>
+    notAfter !== undefined && remoteNames.includes(name)
       ? [{ namespace: '', name: `${metadata.name}/${name}`, notAfter }]
       : [],
   );
-  return [...own, ...authorities];
+  return [...own, ...remoteCas];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { consortium } from '../../../test/consortium/testing.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { authorityState, bundle } from '../../domain/pki/authority.ts';
+import { bundle, caState } from '../../domain/pki/authority.ts';
 import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
 import { gatherRotation } from './gather-rotation.ts';
 
@@ -16,15 +16,13 @@ const [alpha] = consortium().spec.organizations;
 const claim = (namespace: string, segment: boolean): Claim => ({
   organization: alpha!,
   namespace,
-  segment,
+  isTesseraNamespace: segment,
   state: 'ours',
 });
 const claims = [claim('demo-alpha', false), claim('demo-alpha-tessera', true)];
 const namespaces = claims.map(({ namespace }) => namespace);
 const now = new Date();
-const [current, next] = await Promise.all(
-  ['one', 'two'].map((commonName) => createAuthority({ commonName, now, days: 10 })),
-);
+const [current, next] = await Promise.all(['one', 'two'].map((commonName) => createCa({ commonName, now, days: 10 })));
 const encode = (text: string) => Buffer.from(text).toString('base64');
 const secret: Secret = {
   apiVersion: 'v1',
@@ -46,7 +44,7 @@ const trusted = (pem: string) => certificatesOf(pem).map(shortFingerprint).join(
  * @param options.volume makes the pods node pods with this volume
  * @param options.backup makes the certificate and pod belong to a backup, with the pod in this phase
  */
-function untrusting(says: {
+function untrusting(options: {
   configMaps: string;
   leaf: string;
   pod: string;
@@ -65,20 +63,20 @@ function untrusting(says: {
           {
             apiVersion: 'v1',
             kind: 'Secret',
-            metadata: { namespace, name: 'box-tls', ...(says.backup ? { labels: ofBackup } : {}) },
+            metadata: { namespace, name: 'box-tls', ...(options.backup ? { labels: ofBackup } : {}) },
             type: 'kubernetes.io/tls',
-            data: { 'ca.crt': encode(of(namespace, both, says.leaf)) },
+            data: { 'ca.crt': encode(of(namespace, both, options.leaf)) },
           },
         ];
       case typeName(PODS): {
-        if (says.backup) {
+        if (options.backup) {
           const pod = { ...metadata, labels: ofBackup };
-          return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, status: { phase: says.backup } }];
+          return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, status: { phase: options.backup } }];
         }
-        const annotations = { [TRUSTS_ANNOTATION]: trusted(of(namespace, both, says.pod)) };
-        const component = says.volume ? 'node' : 'tessera';
+        const annotations = { [TRUSTS_ANNOTATION]: trusted(of(namespace, both, options.pod)) };
+        const component = options.volume ? 'node' : 'tessera';
         const pod = { ...metadata, annotations, labels: { [labels.component]: component } };
-        const volumes = [{ name: says.volume }];
+        const volumes = [{ name: options.volume }];
         return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, spec: { volumes } }];
       }
       default:
@@ -94,18 +92,19 @@ function untrusting(says: {
               apiVersion: 'v1',
               kind: 'ConfigMap',
               metadata: { namespace, name },
-              data: { 'ca.crt': of(namespace, both, says.configMaps) },
+              data: { 'ca.crt': of(namespace, both, options.configMaps) },
             }
           : undefined,
     }),
   };
-  return gatherRotation({ informers } as never, secret, says.foreign ? ['demo-alpha'] : namespaces, claims)!.untrusting;
+  return gatherRotation({ informers } as never, secret, options.foreign ? ['demo-alpha'] : namespaces, claims)!
+    .untrusting;
 }
 
 describe('a CA rotation', () => {
   const old = current!.certificatePem;
 
-  it('reads the next CA from the Secret', () => expect(authorityState(secret)?.next).toBeDefined());
+  it('reads the next CA from the Secret', () => expect(caState(secret)?.next).toBeDefined());
 
   it('proceeds when every object trusts the next CA', () =>
     expect(untrusting({ configMaps: both, leaf: both, pod: both })).toEqual([]));
@@ -120,7 +119,7 @@ describe('a CA rotation', () => {
   });
 
   it("waits for another organization's Tessera only if that trusts the current CA", async () => {
-    const unrelated = await createAuthority({ commonName: 'other', now, days: 10 });
+    const unrelated = await createCa({ commonName: 'other', now, days: 10 });
     const tessera = (pod: string) => untrusting({ configMaps: both, leaf: both, pod, foreign: true });
     expect(tessera(old)).toEqual(['Pod demo-alpha-tessera/box-0']);
     expect(tessera(unrelated.certificatePem)).toEqual([]);

@@ -4,11 +4,11 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { type AuthorityState, authorityState } from '../../domain/pki/authority.ts';
-import { holding, leaves, pods } from '../../domain/pki/holding.ts';
+import { type CaState, caState } from '../../domain/pki/authority.ts';
+import { leaves, objectsUsingCa, pods } from '../../domain/pki/holding.ts';
 import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { MANAGER_TLS_VOLUME } from '../../domain/tessera/node-link.ts';
+import { TESSERA_TLS_VOLUME } from '../../domain/tessera/node-link.ts';
 import type { ObservedRotation } from './observation.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'informers'>;
@@ -26,21 +26,16 @@ export function gatherRotation(
   namespaces: readonly string[],
   all: readonly Claim[],
 ): ObservedRotation | undefined {
-  const state = authorityState(secret);
+  const state = caState(secret);
   if (!state) return undefined;
   return {
     state,
     untrusting: state.next === undefined ? [] : untrusting(deps, state, namespaces, all),
-    holding: state.previous === undefined ? [] : holding(deps, state.previous, namespaces),
+    holding: state.previous === undefined ? [] : objectsUsingCa(deps, state.previous, namespaces),
   };
 }
 
-function untrusting(
-  deps: GatherDeps,
-  state: AuthorityState,
-  namespaces: readonly string[],
-  all: readonly Claim[],
-): string[] {
+function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly string[], all: readonly Claim[]): string[] {
   const [next] = certificatesOf(state.next!);
   const lacks = (pem: string | undefined) => !certificatesOf(pem ?? '').includes(next!);
   const configMap = (where: string, name: string) => {
@@ -76,5 +71,5 @@ function readsAtStart(pod: Pod, own: boolean): boolean {
   const component = pod.metadata.labels?.[labels.component];
   if (component === 'tessera') return true;
   const volumes = pod.spec?.volumes ?? [];
-  return own && component === 'node' && volumes.some(({ name }) => name === MANAGER_TLS_VOLUME);
+  return own && component === 'node' && volumes.some(({ name }) => name === TESSERA_TLS_VOLUME);
 }

@@ -21,12 +21,12 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/claims.ts';
 import { storedDirectory } from '../../domain/directory/directory.ts';
-import type { OperatorAuthority } from '../../domain/pki/operator-authority.ts';
+import type { OperatorCa } from '../../domain/pki/operator-authority.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { gatherRotation } from './gather-rotation.ts';
-import { gatherManaged } from './managed.ts';
-import type { Held, ImportSource, Observation, ObservedNode, ObservedOrganization } from './observation.ts';
-import { parseSeats, SEATS_KEY } from './seats.ts';
+import { gatherCertManagerCa } from './managed.ts';
+import type { ImportSource, Observation, ObservedNode, ObservedOrganization, SecretState } from './observation.ts';
+import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './seats.ts';
 
 export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
@@ -57,10 +57,10 @@ export async function gather(
   deps: GatherDeps,
   consortium: Consortium,
   claims: readonly Claim[],
-  operatorAuthority: OperatorAuthority,
+  operatorCa: OperatorCa,
 ): Promise<Observation> {
   const usable = claims.filter((claim) => claim.state !== 'blocked');
-  const ours = usable.filter(({ segment }) => !segment);
+  const ours = usable.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace);
   return {
     consortium,
     now: deps.now(),
@@ -72,9 +72,9 @@ export async function gather(
       dns: { nameservers: deps.config.nameservers, rules: deps.config.dnsRules },
     },
     trustSpreadSeconds: deps.config.trustSpreadSeconds,
-    operatorAuthority,
-    claims: claims.filter(({ segment }) => !segment),
-    segments: claims.filter(({ segment }) => segment),
+    operatorCa,
+    claims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace),
+    tesseraClaims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => tesseraNamespace),
     organizations: await Promise.all(ours.map((claim) => gatherOrganization(deps, consortium, claim, usable))),
     nodes: (await Promise.all(ours.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
     imported: await gatherImport(deps, consortium),
@@ -93,23 +93,25 @@ async function gatherOrganization(
   all: readonly Claim[],
 ): Promise<ObservedOrganization> {
   const { namespace, organization } = claim;
-  const segment = all.find((one) => one.segment && one.organization.name === organization.name)?.namespace;
-  const namespaces = segment === undefined ? [namespace] : [namespace, segment];
+  const tesseraNamespace = all.find(
+    (one) => one.isTesseraNamespace && one.organization.name === organization.name,
+  )?.namespace;
+  const namespaces = tesseraNamespace === undefined ? [namespace] : [namespace, tesseraNamespace];
   const genesisKey = { namespace, name: objectNames.genesis(consortium.metadata.name) };
-  const [authority, genesis] = await Promise.all([
-    gatherAuthority(deps, consortium, namespaces, all),
+  const [ca, genesis] = await Promise.all([
+    gatherCa(deps, consortium, namespaces, all),
     // The cache may still hold a copy that was just replaced.
     isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : read(deps, CONFIGMAPS, genesisKey),
   ]);
   return {
     name: organization.name,
     namespace,
-    segment,
-    ...authority,
+    tesseraNamespace,
+    ...ca,
     // A ConfigMap without the key counts as a damaged genesis, not as a missing one.
     genesis: genesis && (storedGenesis(genesis) ?? ''),
     storedForks: storedForks(deps, namespace, consortium.metadata.name),
-    genesisSeats: parseSeats(genesis?.data?.[SEATS_KEY]),
+    genesisValidators: parseGenesisValidators(genesis?.data?.[GENESIS_VALIDATORS_KEY]),
     keyAddresses: keyAddresses(deps, namespace),
     tesseraNodes: namespaces
       .flatMap((one) => deps.informers.of(TESSERANODES).list(one))
@@ -133,27 +135,27 @@ function storedForks(deps: GatherDeps, namespace: string, consortium: string): s
  * Reads the organization's CA from its Secret, or from cert-manager if the Consortium names an issuer.
  * @param namespaces the organization's namespace, then its Tessera namespace
  */
-async function gatherAuthority(
+async function gatherCa(
   deps: GatherDeps,
   consortium: Consortium,
   namespaces: readonly string[],
   all: readonly Claim[],
-): Promise<Pick<ObservedOrganization, 'authority' | 'rotation' | 'managed'>> {
+): Promise<Pick<ObservedOrganization, 'ca' | 'rotation' | 'managed'>> {
   const { issuerRef } = consortium.spec;
   const namespace = namespaces[0]!;
   if (issuerRef) {
-    const managed = await gatherManaged(deps, namespaces, issuerRef);
-    const authority: Held<string> =
+    const managed = await gatherCertManagerCa(deps, namespaces, issuerRef);
+    const ca: SecretState<string> =
       managed.bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: managed.bundle };
-    return { authority, managed };
+    return { ca, managed };
   }
   const secret = await read(deps, SECRETS, { namespace, name: objectNames.organizationCa });
-  if (!secret) return { authority: { kind: 'absent' } };
-  const rotation = held(() => gatherRotation(deps, secret, namespaces, all));
-  if (rotation.kind !== 'present') return { authority: rotation };
+  if (!secret) return { ca: { kind: 'absent' } };
+  const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, all));
+  if (rotation.kind !== 'present') return { ca: rotation };
   return rotation.value
-    ? { authority: { kind: 'present', value: rotation.value.state.current }, rotation: rotation.value }
-    : { authority: { kind: 'invalid', message: 'tls.crt or tls.key is missing' } };
+    ? { ca: { kind: 'present', value: rotation.value.state.current }, rotation: rotation.value }
+    : { ca: { kind: 'invalid', message: 'tls.crt or tls.key is missing' } };
 }
 
 /** Lists the addresses of all node key Secrets in a namespace, including those of deleted nodes. */
@@ -199,7 +201,7 @@ async function gatherNode(
     find(SECRETS, { namespace, name: objectNames.nodeKey(name) }),
     find(SERVICES, { namespace, name: objectNames.peerService(name) }),
   ]);
-  const key = heldNodeKey(secret);
+  const key = nodeKeyState(secret);
   const volume = { namespace, name: `data-${name}-0` };
   const clusterIP = service?.spec?.clusterIP;
   return {
@@ -228,7 +230,7 @@ async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<I
       const problem = configMap ? `has no key ${key}. Add the key` : 'does not exist. Create it';
       return { kind: 'missing', message: `${where} ${problem} with the network's genesis.json.` };
     }
-    const text = held(() => decodeGenesisFile(file));
+    const text = tryParse(() => decodeGenesisFile(file));
     return text.kind === 'present' ? { kind: 'text', text: text.value } : text;
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isForbidden)) throw error;
@@ -246,11 +248,11 @@ function belongs(resource: QuorumNode | TesseraNode, consortium: Consortium, cla
   );
 }
 
-function heldNodeKey(secret: Secret | undefined): Held<NodeIdentity> {
+function nodeKeyState(secret: Secret | undefined): SecretState<NodeIdentity> {
   if (!secret) return { kind: 'absent' };
   const nodekey = secretText(secret, 'nodekey');
   if (nodekey === undefined) return { kind: 'invalid', message: 'key nodekey is missing' };
-  return held(() => {
+  return tryParse(() => {
     const identity = nodeIdentity(nodekey);
     const address = secretText(secret, 'address')?.trim().toLowerCase();
     if (address !== undefined && address !== identity.address) {
@@ -260,7 +262,7 @@ function heldNodeKey(secret: Secret | undefined): Held<NodeIdentity> {
   });
 }
 
-function held<T>(value: () => T): Exclude<Held<T>, { kind: 'absent' }> {
+function tryParse<T>(value: () => T): Exclude<SecretState<T>, { kind: 'absent' }> {
   try {
     return { kind: 'present', value: value() };
   } catch (error) {

@@ -6,7 +6,7 @@ import type { SettingsFrom } from '../../domain/consensus/import-settings.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
-import { type GenesisSeats, renderSeats, SEATS_KEY, seatName } from './seats.ts';
+import { GENESIS_VALIDATORS_KEY, type GenesisValidators, renderGenesisValidators, validatorName } from './seats.ts';
 
 /** The resolved genesis of a network, created or imported. */
 export interface KnownGenesis {
@@ -27,7 +27,7 @@ export interface KnownGenesis {
   /** True for an import that no node has started on. It replaces stored copies that differ. */
   readonly provisional?: boolean | undefined;
   /** Validators of block 0 by name. Undefined for an imported genesis, or one stored without `validators.json`. */
-  readonly seats?: GenesisSeats | undefined;
+  readonly namedValidators?: GenesisValidators | undefined;
 }
 
 export type GenesisResolution = KnownGenesis | { readonly kind: 'pending'; readonly finding: Finding };
@@ -77,19 +77,21 @@ function fixedGenesis(
     : stored[0]
       ? adoptedGenesis(observation, stored[0], candidate)
       : candidate;
-  return resolved.kind === 'known' ? { ...resolved, seats: seatsOf(observation, resolved, candidate) } : resolved;
+  return resolved.kind === 'known'
+    ? { ...resolved, namedValidators: genesisValidatorsOf(observation, resolved, candidate) }
+    : resolved;
 }
 
 /**
  * Returns the genesis validators stored with any copy, or else those of a recomputed genesis with the same checksum.
  */
-function seatsOf(
+function genesisValidatorsOf(
   { organizations }: Observation,
   { sha256 }: KnownGenesis,
   candidate: GenesisResolution,
-): GenesisSeats | undefined {
-  const stored = organizations.find(({ genesisSeats }) => genesisSeats !== undefined)?.genesisSeats;
-  return stored ?? (candidate.kind === 'known' && candidate.sha256 === sha256 ? candidate.seats : undefined);
+): GenesisValidators | undefined {
+  const stored = organizations.find(({ genesisValidators }) => genesisValidators !== undefined)?.genesisValidators;
+  return stored ?? (candidate.kind === 'known' && candidate.sha256 === sha256 ? candidate.namedValidators : undefined);
 }
 
 interface StoredCopy {
@@ -239,17 +241,17 @@ function createdGenesis(observation: Observation): GenesisResolution {
     validators: [...addresses.known].sort(),
     verdicts: [],
     privacyEnhancements: create.privacyEnhancements,
-    seats: addresses.seats,
+    namedValidators: addresses.namedValidators,
   };
 }
 
 function validatorAddresses(observation: Observation): {
   known: string[];
   missing: string[];
-  seats: Record<string, string>;
+  namedValidators: Record<string, string>;
 } {
   const known: string[] = [];
-  const seats: Record<string, string> = {};
+  const namedValidators: Record<string, string> = {};
   const missing: string[] = [];
   for (const { organization, node, address } of observation.consortium.spec.validators) {
     const observed = hostedValidators(observation).find(
@@ -258,9 +260,9 @@ function validatorAddresses(observation: Observation): {
     const found = address?.toLowerCase() ?? (observed && identityOf(observed)?.address);
     if (found) known.push(found);
     else missing.push(`${organization}/${node}`);
-    if (found && node !== undefined) seats[seatName({ organization, node })] = found;
+    if (found && node !== undefined) namedValidators[validatorName({ organization, node })] = found;
   }
-  return { known, missing, seats };
+  return { known, missing, namedValidators };
 }
 
 function pending(finding: Finding): GenesisResolution {
@@ -269,10 +271,10 @@ function pending(finding: Finding): GenesisResolution {
 
 /** Builds the `data` of the genesis ConfigMap. */
 export function genesisData(genesis: KnownGenesis): Record<string, string> {
-  const seats = renderSeats(genesis.seats);
+  const namedValidators = renderGenesisValidators(genesis.namedValidators);
   return {
     'genesis.json': genesis.text,
     configHash: genesis.configHash,
-    ...(seats === undefined ? {} : { [SEATS_KEY]: seats }),
+    ...(namedValidators === undefined ? {} : { [GENESIS_VALIDATORS_KEY]: namedValidators }),
   };
 }

@@ -4,14 +4,14 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
-import { PROBE } from '../../domain/pki/annotations.ts';
+import { ISSUER_PROBE_NAME } from '../../domain/pki/annotations.ts';
 import { bundle } from '../../domain/pki/authority.ts';
 import { CERTIFICATES, type Certificate } from '../../domain/pki/cert-manager/issuer.ts';
 import { certificateManifest } from '../../domain/pki/cert-manager/manifest.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { organizationLabels } from '../../domain/workload/organization-labels.ts';
-import type { ManagedAuthority } from './observation.ts';
+import type { CertManagerCa } from './observation.ts';
 
 /**
  * Lifetime of the probe certificate. It is renewed after about 14 hours, so a new CA behind the issuer is trusted well
@@ -29,10 +29,12 @@ export async function applyProbes(deps: ManagedDeps, consortium: Consortium, cla
   const { issuerRef: issuer } = consortium.spec;
   if (!issuer) return;
   const name = consortium.metadata.name;
-  for (const { namespace, organization } of claims.filter(({ state, segment }) => state !== 'blocked' && !segment)) {
+  for (const { namespace, organization } of claims.filter(
+    ({ state, isTesseraNamespace }) => state !== 'blocked' && !isTesseraNamespace,
+  )) {
     const desired = certificateManifest({
       namespace,
-      name: PROBE,
+      name: ISSUER_PROBE_NAME,
       labels: organizationLabels(name, organization.name),
       issuer,
       hours: PROBE_HOURS,
@@ -40,10 +42,10 @@ export async function applyProbes(deps: ManagedDeps, consortium: Consortium, cla
       usages: ['server'],
     });
     try {
-      const live = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
+      const live = await deps.client.get(CERTIFICATES, { namespace, name: ISSUER_PROBE_NAME });
       await deps.applier.apply(CERTIFICATES, desired, live ?? null);
     } catch (error) {
-      // `gatherManaged` gets the same error and reports it.
+      // `gatherCertManagerCa` gets the same error and reports it.
       if (!unavailable(error)) throw error;
     }
   }
@@ -54,15 +56,15 @@ export async function applyProbes(deps: ManagedDeps, consortium: Consortium, cla
  * use.
  * @param namespaces the organization's namespace, which holds the probe, then its Tessera namespace
  */
-export async function gatherManaged(
+export async function gatherCertManagerCa(
   deps: Pick<ManagedDeps, 'client' | 'informers' | 'now'>,
   namespaces: readonly string[],
   issuer: NonNullable<Consortium['spec']['issuerRef']>,
-): Promise<ManagedAuthority> {
+): Promise<CertManagerCa> {
   const namespace = namespaces[0]!;
   let certificate: Certificate | undefined;
   try {
-    certificate = await deps.client.get(CERTIFICATES, { namespace, name: PROBE });
+    certificate = await deps.client.get(CERTIFICATES, { namespace, name: ISSUER_PROBE_NAME });
   } catch (error) {
     if (!unavailable(error)) throw error;
     return { issuer, problem: `cert-manager cannot be used: ${(error as KubeApiError).message}` };
@@ -72,7 +74,7 @@ export async function gatherManaged(
   const secrets = namespaces
     .flatMap((one) => deps.informers.of(SECRETS).list(one))
     .filter(({ type }) => type === 'kubernetes.io/tls');
-  const probe = secrets.find(({ metadata }) => metadata.name === PROBE);
+  const probe = secrets.find(({ metadata }) => metadata.name === ISSUER_PROBE_NAME);
   const trusted = certificatesOf(secretText(probe, 'ca.crt') ?? '');
   if (trusted.length === 0) return { issuer, problem: problemOf(certificate, probe, namespace) };
   const inUse = secrets.flatMap((secret) => certificatesOf(secretText(secret, 'ca.crt') ?? ''));
@@ -81,7 +83,7 @@ export async function gatherManaged(
 }
 
 function problemOf(certificate: Certificate, secret: Secret | undefined, namespace: string): string {
-  const where = `Certificate ${namespace}/${PROBE}`;
+  const where = `Certificate ${namespace}/${ISSUER_PROBE_NAME}`;
   if (secretText(secret, 'tls.crt')) {
     return `${where} was issued without ca.crt, so its CA is unknown. Use an issuer that provides ca.crt, such as CA or Vault.`;
   }

@@ -7,7 +7,10 @@ import { memberDirectory } from './members.ts';
 
 const { address, publicKey } = fixedIdentity('echo');
 const enode = `enode://${publicKey}@198.51.100.1:30303`;
-const here = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ organization: name, node: `${name}-validator` }));
+const hostedValidators = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({
+  organization: name,
+  node: `${name}-validator`,
+}));
 
 /** Builds the directory of a network in which remote organization echo has or had a validator. */
 function directory(
@@ -18,9 +21,9 @@ function directory(
   const { declared = false, enodes = [], member = true, tesseraUrl = 'https://tm.echo.example:9000' } = echo;
   const remote = { enodes, cidrs: ['198.51.100.0/24'], tesseraUrls: [tesseraUrl] };
   const spec = {
-    validators: [...here, ...(declared ? [{ organization: 'echo', address, enode }] : [])],
+    validators: [...hostedValidators, ...(declared ? [{ organization: 'echo', address, enode }] : [])],
     organizations: [
-      ...here.map(({ organization: name }) => ({ name })),
+      ...hostedValidators.map(({ organization: name }) => ({ name })),
       ...(member ? [{ name: 'echo', hosted: false, remote }] : []),
     ],
   };
@@ -28,7 +31,7 @@ function directory(
 }
 const entry = (of: MemberDirectory) => allNodes(of).find((node) => node.publicKey === publicKey);
 const declared = directory({ declared: true });
-const without = here.map(({ node }) => fixedIdentity(node).address);
+const without = hostedValidators.map(({ node }) => fixedIdentity(node).address);
 
 describe('a validator removed from the spec', () => {
   it('keeps its entry until the chain confirms that it left the validator set', () => {
@@ -72,7 +75,10 @@ it('skips invalid Tessera URLs that predate schema validation and keeps the vali
   const good = 'https://tm.echo.example:9000/';
   const remote = { cidrs: [], enodes: [], tesseraUrls: [good] };
   const of = consortium({
-    organizations: [...here.map(({ organization: name }) => ({ name })), { name: 'echo', hosted: false, remote }],
+    organizations: [
+      ...hostedValidators.map(({ organization: name }) => ({ name })),
+      { name: 'echo', hosted: false, remote },
+    ],
   });
   of.spec.organizations.at(-1)!.remote!.tesseraUrls.unshift('https://<host>:9000/', 'https://tm.echo.example:90800/');
   const { organizations } = memberDirectory(observe(of))!;

@@ -42,11 +42,11 @@ function withLeaving(
   const declared = new Set(
     organizations.flatMap(({ nodes }) => nodes.flatMap(({ validator, address }) => (validator ? address : []))),
   );
-  const mayBeSeated = ({ validator, leaving, address }: MemberNode) =>
+  const mayBeInValidatorSet = ({ validator, leaving, address }: MemberNode) =>
     (validator || leaving) && !declared.has(address) && votes?.set?.includes(address) !== false;
   const result = new Map(organizations.map((organization) => [organization.name, organization]));
   for (const before of stored?.organizations ?? []) {
-    const leaving = before.nodes.filter(mayBeSeated);
+    const leaving = before.nodes.filter(mayBeInValidatorSet);
     if (leaving.length === 0) continue;
     const now = result.get(before.name) ?? { ...before, nodes: [], tesseras: [] };
     const nodes = new Map(now.nodes.map((node) => [node.publicKey, node]));
@@ -114,7 +114,7 @@ function remote(observation: Observation, organization: Organization): MemberOrg
     nodes: [...nodes.values()],
     // Skip invalid URLs stored before the schema rejected them, so that they do not block the others.
     tesseras: tesseraUrls
-      .map(managerUrl)
+      .map(normalizeTesseraUrl)
       .filter((url) => URL.canParse(url))
       .map((url) => ({ name: new URL(url).hostname, url })),
     cidrs,
@@ -125,7 +125,7 @@ function remote(observation: Observation, organization: Organization): MemberOrg
  * Normalizes a URL as Tessera does, always with a port. Tessera accepts a peer's keys only from a URL in its peer list,
  * compared exactly except for the slash of an empty path.
  */
-function managerUrl(url: string): string {
+function normalizeTesseraUrl(url: string): string {
   const [, authority = '', path] = /^https:\/\/([^/]+)(.*)$/.exec(url) ?? [];
   return `https://${authority}${/:\d+$/.test(authority) ? '' : ':443'}${path || '/'}`;
 }

@@ -4,15 +4,15 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import type { AuthorityState } from '../../domain/pki/authority.ts';
+import type { CaState } from '../../domain/pki/authority.ts';
 import type { IssuerRef } from '../../domain/pki/cert-manager/issuer.ts';
-import type { OperatorAuthority } from '../../domain/pki/operator-authority.ts';
+import type { OperatorCa } from '../../domain/pki/operator-authority.ts';
 import type { ClusterDns } from '../../domain/workload/dns.ts';
-import type { GenesisSeats } from './seats.ts';
-import type { Standing } from './validators/controller.ts';
+import type { GenesisValidators } from './seats.ts';
+import type { VoteState } from './validators/controller.ts';
 
 /** State of a Secret that holds a key. `value` is public data, never the private key. */
-export type Held<T> =
+export type SecretState<T> =
   | { readonly kind: 'absent' }
   | { readonly kind: 'present'; readonly value: T }
   | { readonly kind: 'invalid'; readonly message: string };
@@ -25,7 +25,7 @@ export interface ObservedNode {
   /** Whether `spec.validators` lists the node. */
   readonly declared: boolean;
   /** Secret `<node>-nodekey`. */
-  readonly key: Held<NodeIdentity>;
+  readonly key: SecretState<NodeIdentity>;
   /** Whether the node has a volume and so has run before. Checked only while a declared validator's key is absent. */
   readonly volume: boolean;
   /** The node has a StatefulSet, so it may have started. */
@@ -40,19 +40,19 @@ export interface ObservedOrganization {
   readonly name: string;
   readonly namespace: string;
   /** The separate Tessera namespace, if there is one and the Consortium owns it. */
-  readonly segment?: string | undefined;
+  readonly tesseraNamespace?: string | undefined;
   /** PEM certificate of the issuing CA, from Secret `organization-ca` or from the cert-manager issuer. */
-  readonly authority: Held<string>;
+  readonly ca: SecretState<string>;
   /** Rotation state of Secret `organization-ca`. Absent with cert-manager. */
   readonly rotation?: ObservedRotation | undefined;
   /** Present only when cert-manager issues the certificates. */
-  readonly managed?: ManagedAuthority | undefined;
+  readonly managed?: CertManagerCa | undefined;
   /** `genesis.json` of ConfigMap `<consortium>-genesis`. */
   readonly genesis?: string | undefined;
   /** Transitions of all chain configurations stored in the namespace, as `forkKey` values. */
   readonly storedForks?: readonly string[] | undefined;
   /** `validators.json` of the genesis ConfigMap. */
-  readonly genesisSeats?: GenesisSeats | undefined;
+  readonly genesisValidators?: GenesisValidators | undefined;
   /** Addresses of all cached node key Secrets in the namespace, including those of deleted nodes. */
   readonly keyAddresses?: readonly string[] | undefined;
   readonly tesseraNodes: readonly TesseraNode[];
@@ -60,13 +60,13 @@ export interface ObservedOrganization {
 
 /** A CA's rotation state and the objects that have not caught up with it. */
 export interface ObservedRotation {
-  readonly state: AuthorityState;
+  readonly state: CaState;
   /** See `RotationView` for this field and the next. */
   readonly untrusting: readonly string[];
   readonly holding: readonly string[];
 }
 
-export interface ManagedAuthority {
+export interface CertManagerCa {
   readonly issuer: IssuerRef;
   /** PEM bundle; undefined until cert-manager has issued a first certificate. */
   readonly bundle?: string | undefined;
@@ -93,11 +93,11 @@ export interface Observation {
   };
   /** See OperatorConfig.trustSpreadSeconds. */
   readonly trustSpreadSeconds: number;
-  readonly operatorAuthority: OperatorAuthority;
+  readonly operatorCa: OperatorCa;
   /** Namespace claims of all hosted organizations, including blocked ones. */
   readonly claims: readonly Claim[];
   /** Claims on separate Tessera namespaces, including blocked ones. */
-  readonly segments?: readonly Claim[] | undefined;
+  readonly tesseraClaims?: readonly Claim[] | undefined;
   /** Hosted organizations whose claim is not blocked. */
   readonly organizations: readonly ObservedOrganization[];
   /** Nodes in the namespaces of `organizations`: validators in the order of the spec, then others by name. */
@@ -107,7 +107,7 @@ export interface Observation {
   /** The member directory as last stored. */
   readonly stored?: MemberDirectory | undefined;
   /** The chain's validator set and vote state. Undefined until it has been queried. */
-  readonly votes?: Standing | undefined;
+  readonly votes?: VoteState | undefined;
 }
 
 /** Lists the declared validators in unblocked hosted namespaces. */

@@ -1,14 +1,14 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { CONFIGMAPS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import { peerService } from '../../domain/consensus/peer-service.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
-import { AUTHORITY_DAYS } from '../../domain/pki/rotate.ts';
+import { CA_DAYS } from '../../domain/pki/rotate.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
-import { authoritySecret } from './build/authority-secret.ts';
+import { caSecret } from './build/authority-secret.ts';
 import { genesisConfigMap } from './build/genesis-config-map.ts';
 import type { Decision, Step } from './decide.ts';
 import { genesisData } from './genesis-source.ts';
@@ -29,12 +29,12 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
   switch (step.kind) {
     case 'authority': {
       const { organization, namespace } = step;
-      const authority = await createAuthority({
+      const ca = await createCa({
         commonName: `${name}/${organization}`,
         now: deps.now(),
-        days: AUTHORITY_DAYS,
+        days: CA_DAYS,
       });
-      const secret = authoritySecret({ consortium: name, organization, namespace }, authority);
+      const secret = caSecret({ consortium: name, organization, namespace }, ca);
       const { created } = await deps.applier.createOnly(SECRETS, secret, null);
       if (created)
         note(

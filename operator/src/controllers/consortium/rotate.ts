@@ -11,27 +11,27 @@ import { decideRotations, type OrganizationRotation } from './rotations.ts';
 type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'>;
 
 /** Requeue delay while a rotation waits for other objects. Those are watched, so this is only a fallback. */
-const LOOK_AGAIN_MS = 30_000;
+const REQUEUE_MS = 30_000;
 
 /**
  * Advances each CA rotation by one step. A step updates the CA's Secret, which triggers the next reconcile.
  * @returns when to reconcile again
  */
-export async function rotateAuthorities(
+export async function rotateCas(
   deps: RotateDeps,
   consortium: Consortium,
   observation: Observation,
 ): Promise<Date | undefined> {
   const rotations = decideRotations(observation);
-  for (const rotation of rotations) await take(deps, consortium, observation, rotation);
+  for (const rotation of rotations) await applyStep(deps, consortium, observation, rotation);
   const times = rotations.map(({ decision }) => {
     if ('at' in decision && decision.at) return decision.at.getTime();
-    return observation.now.getTime() + LOOK_AGAIN_MS;
+    return observation.now.getTime() + REQUEUE_MS;
   });
   return times.length > 0 ? new Date(Math.min(...times)) : undefined;
 }
 
-async function take(
+async function applyStep(
   deps: RotateDeps,
   consortium: Consortium,
   observation: Observation,
@@ -45,8 +45,8 @@ async function take(
   const taken = await takeRotationStep(deps, secret, decision, `${consortium.metadata.name}/${organization}`);
   const note = taken && notes[decision.kind];
   if (note) {
-    const [reason, words] = note;
-    const message = `CA of organization ${organization} (Secret ${namespace}/${secret.metadata.name}): ${words}`;
+    const [reason, text] = note;
+    const message = `CA of organization ${organization} (Secret ${namespace}/${secret.metadata.name}): ${text}`;
     deps.events.event(consortium, { type: 'Normal', reason, message });
   }
 }

@@ -11,12 +11,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { prepareCluster, testConsortium } from '../../../test/workload/operator-testing.ts';
 import { readConfig } from '../../base/config.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { DoorClient } from '../../domain/gateway-client/client.ts';
+import { GatewayClient } from '../../domain/gateway-client/client.ts';
 import { Informers } from '../../domain/informers.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { ensureCertificate } from '../../domain/pki/certificate.ts';
 import { certificatesOf, inspect, issuedBy } from '../../domain/pki/inspect.ts';
-import { ensureOperatorAuthority } from '../../domain/pki/operator-authority.ts';
+import { ensureOperatorCa } from '../../domain/pki/operator-authority.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { Applier } from '../../runtime/apply.ts';
@@ -35,7 +35,7 @@ let deps: ControllerDeps;
 const stop = new AbortController();
 /** Fake clock shared by all operator instances in this file. */
 let time = new Date('2026-03-01T12:00:00Z');
-const pass = (ms: number) => {
+const advanceClock = (ms: number) => {
   time = new Date(time.getTime() + ms);
 };
 
@@ -53,7 +53,7 @@ async function startProcess(): Promise<ControllerDeps> {
     status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
     informers: new Informers(client, { log }),
-    doors: new DoorClient({ credentials: () => undefined }),
+    gateways: new GatewayClient({ credentials: () => undefined }),
   };
   own.informers.start(stop.signal);
   await own.informers.synced;
@@ -62,7 +62,7 @@ async function startProcess(): Promise<ControllerDeps> {
 
 const get = <T extends KubeObject>(type: ResourceType<T>, key: { namespace?: string; name: string }) =>
   client.get(type, key);
-const authority = async () => (await get(SECRETS, { namespace, name: 'organization-ca' }))!;
+const caSecret = async () => (await get(SECRETS, { namespace, name: 'organization-ca' }))!;
 const bundleOf = async (where: string, configMap: string) =>
   certificatesOf((await get(CONFIGMAPS, { namespace: where, name: configMap }))!.data!['ca.crt']!);
 
@@ -78,16 +78,16 @@ const leaf = () =>
   });
 
 /** Reconciles once with up-to-date caches and returns the reason and message of CertificatesValid. */
-async function look(): Promise<string> {
-  await seen();
+async function reconcileOnce(): Promise<string> {
+  await cachesSynced();
   await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);
-  await seen();
+  await cachesSynced();
   const { status } = (await get(CONSORTIUMS, { name })) as Consortium;
   const condition = status?.conditions?.find(({ type }) => type === 'CertificatesValid');
   return `${condition?.reason}: ${condition?.message}`;
 }
 
-async function seen(): Promise<void> {
+async function cachesSynced(): Promise<void> {
   const types: ResourceType[] = [SECRETS, CONFIGMAPS, PODS];
   for (const type of types) {
     await eventually(async () => {
@@ -158,19 +158,19 @@ describe("an organization's CA", () => {
   let next: string;
 
   it('is not rotated while it is recent and no rotation is requested', async () => {
-    expect(await look()).toMatch(/^CertificatesValid: /);
-    old = secretText(await authority(), 'tls.crt')!;
-    expect(Object.keys((await authority()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
+    expect(await reconcileOnce()).toMatch(/^CertificatesValid: /);
+    old = secretText(await caSecret(), 'tls.crt')!;
+    expect(Object.keys((await caSecret()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
   });
 
   it('gets a successor on request, which is added to every bundle before it issues', async () => {
     const annotations = { 'quorum-operator.io/rotate': 'one' };
     await client.patch(SECRETS, { namespace, name: 'organization-ca' }, { metadata: { annotations } });
-    await look();
-    await look();
-    const message = await look();
-    next = secretText(await authority(), 'next.crt')!;
-    expect(secretText(await authority(), 'tls.crt')).toBe(old);
+    await reconcileOnce();
+    await reconcileOnce();
+    const message = await reconcileOnce();
+    next = secretText(await caSecret(), 'next.crt')!;
+    expect(secretText(await caSecret(), 'tls.crt')).toBe(old);
     for (const [where, configMap] of [
       [namespace, 'organization-ca'],
       [namespace, 'members-ca'],
@@ -189,30 +189,30 @@ describe("an organization's CA", () => {
     expect(certificatesOf(secretText(secret, 'ca.crt')!)).toEqual([old, next]);
     expect(before.renewed).toBe(false);
     expect(issuedBy(secretText(secret, 'tls.crt')!, old)).toBe(true);
-    pass(60 * minute);
-    expect(await look()).toMatch(/trusted by Pod [^,]*box-0$/);
+    advanceClock(60 * minute);
+    expect(await reconcileOnce()).toMatch(/trusted by Pod [^,]*box-0$/);
     await pod();
-    await look();
-    expect((await authority()).metadata.annotations).toMatchObject({
+    await reconcileOnce();
+    expect((await caSecret()).metadata.annotations).toMatchObject({
       'quorum-operator.io/trusted-since': expect.any(String),
     });
-    expect(await look()).toContain('issuing at');
+    expect(await reconcileOnce()).toContain('issuing at');
   });
 
   it('switches to the successor after the waiting period, even across an operator restart', async () => {
     deps = await startProcess();
     await deps.informers.addNamespace(namespace);
     await deps.informers.addNamespace(`${name}-bravo`);
-    pass(9 * minute);
-    await look();
-    expect(secretText(await authority(), 'tls.crt')).toBe(old);
-    pass(minute);
-    await look();
-    const secret = await authority();
+    advanceClock(9 * minute);
+    await reconcileOnce();
+    expect(secretText(await caSecret(), 'tls.crt')).toBe(old);
+    advanceClock(minute);
+    await reconcileOnce();
+    const secret = await caSecret();
     expect(secretText(secret, 'tls.crt')).toBe(next);
     expect(Object.keys(secret.data!).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     const order = await bundleOf(namespace, 'members-ca');
-    expect(await look()).toMatch(new RegExp(`old CA.* Secret ${namespace}/box-tls`));
+    expect(await reconcileOnce()).toMatch(new RegExp(`old CA.* Secret ${namespace}/box-tls`));
     // The organization's bundle starts with the issuing CA, which signals the switch to other controllers. `members-ca`
     // keeps its order, to avoid restarts.
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next, old]);
@@ -223,28 +223,28 @@ describe("an organization's CA", () => {
     expect((await leaf()).renewed).toBe(true);
     const secret = (await get(SECRETS, { namespace, name: 'box-tls' }))!;
     expect(issuedBy(secretText(secret, 'tls.crt')!, next)).toBe(true);
-    pass(60 * minute);
-    expect(await look()).toMatch(/old CA.* Pod [^,]*box-0$/);
+    advanceClock(60 * minute);
+    expect(await reconcileOnce()).toMatch(/old CA.* Pod [^,]*box-0$/);
     await pod();
-    await look();
-    expect(await look()).toContain('trusted until');
-    pass(10 * minute);
-    await look();
-    expect(await look()).toMatch(/^CertificatesValid: /);
+    await reconcileOnce();
+    expect(await reconcileOnce()).toContain('trusted until');
+    advanceClock(10 * minute);
+    await reconcileOnce();
+    expect(await reconcileOnce()).toMatch(/^CertificatesValid: /);
     expect(await bundleOf(namespace, 'organization-ca')).toEqual([next]);
     expect(await bundleOf(`${name}-bravo`, 'members-ca')).not.toContain(old);
-    expect(Object.keys((await authority()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
+    expect(Object.keys((await caSecret()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
     await leaf();
     expect(secretText(await get(SECRETS, { namespace, name: 'box-tls' }), 'ca.crt')).toBe(next);
   });
 
   it('does not rotate twice for one request, and rotates automatically at 60 % of its lifetime', async () => {
-    await look();
-    expect(secretText(await authority(), 'next.crt')).toBeUndefined();
+    await reconcileOnce();
+    expect(secretText(await caSecret(), 'next.crt')).toBeUndefined();
     const { notBefore, notAfter } = inspect(next);
     time = new Date(notBefore.getTime() + 0.61 * (notAfter.getTime() - notBefore.getTime()));
-    await look();
-    expect(secretText(await authority(), 'next.crt')).toBeDefined();
+    await reconcileOnce();
+    expect(secretText(await caSecret(), 'next.crt')).toBeDefined();
   });
 });
 
@@ -252,18 +252,18 @@ describe("the operator's CA", () => {
   it('rotates through the same phases', async () => {
     const key = { namespace: operatorNamespace, name: 'quorum-operator-ca' };
     // The previous test advanced the clock by six years, so this CA is also due.
-    await look();
+    await reconcileOnce();
     expect(secretText(await get(SECRETS, key), 'next.crt')).toBeDefined();
-    const blind = await startProcess();
-    await ensureOperatorAuthority(blind);
-    pass(60 * minute);
-    await ensureOperatorAuthority(blind);
+    const withoutCaches = await startProcess();
+    await ensureOperatorCa(withoutCaches);
+    advanceClock(60 * minute);
+    await ensureOperatorCa(withoutCaches);
     expect((await get(SECRETS, key))!.metadata.annotations?.['quorum-operator.io/trusted-since']).toBeUndefined();
     const steps: string[][] = [];
     for (let i = 0; i < 8; i += 1) {
-      await look();
+      await reconcileOnce();
       steps.push(Object.keys((await get(SECRETS, key))!.data!).sort());
-      pass(6 * minute);
+      advanceClock(6 * minute);
     }
     const kinds = steps.map((keys) =>
       keys.includes('next.crt') ? 'spreading' : keys.includes('previous.crt') ? 'reissuing' : 'rest',
@@ -278,7 +278,7 @@ describe("the operator's CA", () => {
 
 describe('certificate expiry', () => {
   it("is in the status for the operator's certificates and each organization's CA", async () => {
-    await look();
+    await reconcileOnce();
     const { status } = (await get(CONSORTIUMS, { name })) as Consortium;
     expect(status?.certificates?.map((certificate) => certificate.name)).toEqual([
       `${operatorNamespace}/quorum-operator-ca`,
@@ -290,11 +290,11 @@ describe('certificate expiry', () => {
 });
 
 it('reissues CAs and certificates after a fast clock is set back, keeping the CA keys', async () => {
-  const key = secretText(await authority(), 'tls.key');
+  const key = secretText(await caSecret(), 'tls.key');
   time = new Date('2026-01-01T12:00:00Z');
-  await look();
-  await look();
-  await look();
+  await reconcileOnce();
+  await reconcileOnce();
+  await reconcileOnce();
   await leaf();
   const box = await get(SECRETS, { namespace, name: 'box-tls' });
   const [issuing] = await bundleOf(namespace, 'organization-ca');
@@ -307,7 +307,7 @@ it('reissues CAs and certificates after a fast clock is set back, keeping the CA
   ];
   expect(all.filter((pem) => inspect(pem).notBefore > time)).toEqual([]);
   expect(issuedBy(secretText(box, 'tls.crt')!, issuing!)).toBe(true);
-  expect(secretText(await authority(), 'tls.key')).toBe(key);
+  expect(secretText(await caSecret(), 'tls.key')).toBe(key);
   // The rotation started by the earlier tests continues.
-  expect(await look()).toMatch(/^AuthorityRotating: .*trusted by/);
+  expect(await reconcileOnce()).toMatch(/^AuthorityRotating: .*trusted by/);
 });

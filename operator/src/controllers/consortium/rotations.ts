@@ -18,12 +18,12 @@ export interface OrganizationRotation {
 /** Decides the next rotation step for each hosted organization with an operator-managed CA. */
 export function decideRotations(observation: Observation): OrganizationRotation[] {
   const { consortium, now, trustSpreadSeconds, organizations } = observation;
-  const elsewhere = consortium.spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
+  const remoteNames = consortium.spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
   const accepted = (consortium.metadata.annotations?.[ACCEPTED_ANNOTATION] ?? '').split(',').map((text) => text.trim());
   return organizations.flatMap(({ name, namespace, rotation }) => {
     if (!rotation) return [];
     const { next } = rotation.state;
-    const awaited = next === undefined || accepted.includes(shortFingerprint(next)) ? [] : elsewhere;
+    const awaited = next === undefined || accepted.includes(shortFingerprint(next)) ? [] : remoteNames;
     const spreadMs = trustSpreadSeconds * 1000;
     return [{ organization: name, namespace, decision: decideRotation({ ...rotation, now, spreadMs, awaited }) }];
   });

@@ -1,27 +1,33 @@
 /** Key of ConfigMap `<consortium>-genesis` that records the validators declared when the genesis was created. */
-export const SEATS_KEY = 'validators.json';
+export const GENESIS_VALIDATORS_KEY = 'validators.json';
 
 /**
  * Addresses of the validators of block 0, by `organization/node`. The genesis has only addresses, which cannot
  * distinguish a validator with a lost key from one declared later.
  */
-export type GenesisSeats = Readonly<Record<string, string>>;
+export type GenesisValidators = Readonly<Record<string, string>>;
 
-export function seatName({ organization, node }: { readonly organization: string; readonly node: string }): string {
+export function validatorName({
+  organization,
+  node,
+}: {
+  readonly organization: string;
+  readonly node: string;
+}): string {
   return `${organization}/${node}`;
 }
 
 /** Serializes `validators.json`, sorted by name. */
-export function renderSeats(seats: GenesisSeats | undefined): string | undefined {
-  if (!seats) return undefined;
-  return JSON.stringify(Object.fromEntries(Object.entries(seats).sort(([a], [b]) => (a < b ? -1 : 1))));
+export function renderGenesisValidators(validators: GenesisValidators | undefined): string | undefined {
+  if (!validators) return undefined;
+  return JSON.stringify(Object.fromEntries(Object.entries(validators).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
 /**
  * Parses `validators.json`. Returns undefined if it is malformed or absent, as for a genesis stored by an older version
  * or restored without it.
  */
-export function parseSeats(text: unknown): GenesisSeats | undefined {
+export function parseGenesisValidators(text: unknown): GenesisValidators | undefined {
   if (typeof text !== 'string') return undefined;
   try {
     const value: unknown = JSON.parse(text);
@@ -30,7 +36,7 @@ export function parseSeats(text: unknown): GenesisSeats | undefined {
       value !== null &&
       !Array.isArray(value) &&
       Object.values(value).every((address) => typeof address === 'string' && /^0x[0-9a-f]{40}$/.test(address));
-    return valid ? (value as GenesisSeats) : undefined;
+    return valid ? (value as GenesisValidators) : undefined;
   } catch {
     return undefined;
   }

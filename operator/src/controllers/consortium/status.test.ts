@@ -1,6 +1,6 @@
 import { consortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { extraData } from '@quorum-operator/common/ethereum/genesis.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -23,8 +23,8 @@ let caPem: string;
 let shortPem: string;
 
 beforeAll(async () => {
-  caPem = (await createAuthority({ commonName: 'demo', now, days: 3650 })).certificatePem;
-  shortPem = (await createAuthority({ commonName: 'demo', now, days: 30 })).certificatePem;
+  caPem = (await createCa({ commonName: 'demo', now, days: 3650 })).certificatePem;
+  shortPem = (await createCa({ commonName: 'demo', now, days: 30 })).certificatePem;
 });
 
 /** Observes a healthy network with its genesis stored. */
@@ -33,10 +33,10 @@ function complete(of = consortium()): Observation {
   const genesis = resolveGenesis(base);
   return {
     ...base,
-    operatorAuthority: { ...base.operatorAuthority, caPem },
+    operatorCa: { ...base.operatorCa, caPem },
     organizations: base.organizations.map((organization) => ({
       ...organization,
-      authority: { kind: 'present', value: caPem },
+      ca: { kind: 'present', value: caPem },
       genesis: genesis.kind === 'known' ? genesis.text : undefined,
     })),
   };
@@ -171,7 +171,7 @@ describe('status', () => {
     const recorded = status(complete());
     const base = complete(consortium({}, recorded));
     const lost = withOrganization(withNode(base, 'alpha-validator', { key: { kind: 'absent' } }), 'alpha', {
-      authority: { kind: 'absent' },
+      ca: { kind: 'absent' },
     });
     const bare = {
       ...lost,
@@ -203,7 +203,7 @@ describe('status', () => {
   });
 
   it('warns about an expiring CA, and fails when a CA has expired', () => {
-    const expiring = withOrganization(complete(), 'alpha', { authority: { kind: 'present', value: shortPem } });
+    const expiring = withOrganization(complete(), 'alpha', { ca: { kind: 'present', value: shortPem } });
     expect(condition(expiring, 'CertificatesValid')).toMatchObject({ status: 'True', reason: 'CertificateExpiring' });
     expect(condition(expiring, 'Ready')).toMatchObject({ status: 'True' });
     const expired = { ...expiring, now: new Date(now.getTime() + 31 * 86_400_000) };
@@ -237,8 +237,8 @@ describe('status', () => {
 
     it('are sorted by severity', () => {
       const verdicts = status(importing({ qbft: { blockperiodseconds: 1 } })).genesis?.verdicts ?? [];
-      const words = verdicts.map(({ verdict }) => verdict);
-      expect(words).toEqual([...words].sort((a, b) => 'FRS'.indexOf(a[0]!) - 'FRS'.indexOf(b[0]!)));
+      const kinds = verdicts.map(({ verdict }) => verdict);
+      expect(kinds).toEqual([...kinds].sort((a, b) => 'FRS'.indexOf(a[0]!) - 'FRS'.indexOf(b[0]!)));
       expect(verdicts).toContainEqual(
         expect.objectContaining({ setting: 'config.qbft.blockperiodseconds', verdict: 'Risky' }),
       );

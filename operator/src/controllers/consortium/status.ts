@@ -13,9 +13,9 @@ import {
   setCondition,
   type Verdict,
 } from '../../runtime/conditions.ts';
-import { expiringAuthorities, prematureAuthorities, remoteAuthorities } from './authority-ends.ts';
+import { expiringCas, notYetValidCas, remoteCaExpiries } from './authority-ends.ts';
 import { BREAK_GLASS } from './break-glass.ts';
-import { type Decision, sharedAuthority } from './decide.ts';
+import { type Decision, sharedCaProblem } from './decide.ts';
 import {
   failed,
   GENESIS_SOURCE,
@@ -29,7 +29,7 @@ import { rotationMessage } from './rotations.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
 
 /** Conditions that are removed when they no longer apply. */
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT_CONDITIONS: ReadonlySet<string> = new Set([
   ATTESTATIONS,
   TRANSITION_READY,
   BREAK_GLASS,
@@ -38,7 +38,7 @@ const PASSING: ReadonlySet<string> = new Set([
 ]);
 
 /** Maximum number of unready validators named in a message. */
-const NAMED = 4;
+const MAX_NAMED = 4;
 
 /**
  * Builds the status of a Consortium.
@@ -56,17 +56,17 @@ export function statusOf(
   const attestations = attestationsCurrent(consortium, now);
   const transition = decision.forks && transitionReady(observation, decision.forks);
   const source = genesisSourceMatches(observation, decision);
-  const passing = [attestations, transition, emergency, validatorsAgreed(observation), source].filter(
+  const transient = [attestations, transition, emergency, validatorsAgreed(observation), source].filter(
     (condition) => condition !== undefined,
   );
   let conditions = (consortium.status?.conditions ?? []).filter(
-    ({ type }) => !PASSING.has(type) || passing.some((condition) => condition.type === type),
+    ({ type }) => !TRANSIENT_CONDITIONS.has(type) || transient.some((condition) => condition.type === type),
   );
   for (const condition of [
     namespacesReady(decision),
     genesisReady(observation, decision),
     certificatesValid(observation, decision),
-    ...passing,
+    ...transient,
   ]) {
     conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);
   }
@@ -154,7 +154,7 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return { kind, reason: finding.reason, message: finding.message };
   }
   // A remote organization's expired CA does not affect Ready. Condition CertificatesValid reports it.
-  const { expired } = expiringAuthorities(observation, 'here');
+  const { expired } = expiringCas(observation, 'here');
   if (expired.length > 0)
     return { kind: 'failing', reason: reasons.CertificateExpired, message: expiredMessage(expired) };
   if (decision.genesis.kind === 'known' && !isStored(observation)) {
@@ -171,11 +171,11 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
   const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);
   if (waiting.length > 0) {
-    const more = waiting.length > NAMED ? ` (and ${waiting.length - NAMED} more)` : '';
+    const more = waiting.length > MAX_NAMED ? ` (and ${waiting.length - MAX_NAMED} more)` : '';
     return {
       kind: 'progressing',
       reason: reasons.ValidatorsNotReady,
-      message: `Waiting for ${waiting.slice(0, NAMED).join('; ')}${more}`.replaceAll('.; ', '. '),
+      message: `Waiting for ${waiting.slice(0, MAX_NAMED).join('; ')}${more}`.replaceAll('.; ', '. '),
     };
   }
   return { kind: 'ready', reason: reasons.Running, message: summary(observation) };
@@ -204,7 +204,7 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
   const type = 'CertificatesValid';
   const finding = headline(decision.findings.filter(({ about }) => about === 'certificates'));
   if (finding) return failed(type, finding);
-  if (observation.organizations.some(({ authority }) => authority.kind !== 'present')) {
+  if (observation.organizations.some(({ ca }) => ca.kind !== 'present')) {
     return {
       type,
       status: 'False',
@@ -212,16 +212,16 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
       message: "The organizations' CAs have not been created yet.",
     };
   }
-  const { expired, expiring } = expiringAuthorities(observation);
+  const { expired, expiring } = expiringCas(observation);
   if (expired.length > 0)
     return { type, status: 'False', reason: reasons.CertificateExpired, message: expiredMessage(expired) };
-  const unreadable = remoteAuthorities(observation).filter(({ notAfter }) => notAfter === undefined);
+  const unreadable = remoteCaExpiries(observation).filter(({ notAfter }) => notAfter === undefined);
   if (unreadable.length > 0) {
     const names = unreadable.map(({ organization }) => organization).join(', ');
     const message = `spec.organizations[].remote.caBundle of ${names} is not a bundle of PEM certificates. Request the bundle again.`;
     return { type, status: 'False', reason: reasons.CertificateInvalid, message };
   }
-  const premature = prematureAuthorities(observation);
+  const premature = notYetValidCas(observation);
   if (premature.length > 0) {
     const message = `CA certificates are not yet valid: ${premature.join(', ')}. Check the clock of the system that issued them.`;
     return { type, status: 'False', reason: reasons.CertificateInvalid, message };
@@ -232,7 +232,7 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
     const message = `CA certificates expire soon: ${expiring.join(', ')}.`;
     return { type, status: 'True', reason: reasons.CertificateExpiring, message };
   }
-  const shared = sharedAuthority(observation);
+  const shared = sharedCaProblem(observation);
   if (shared !== undefined) return { type, status: 'True', reason: reasons.AuthorityShared, message: shared };
   return { type, status: 'True', reason: reasons.CertificatesValid, message: 'All CA certificates are valid.' };
 }
@@ -264,13 +264,13 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
   const { consortium, claims, organizations } = observation;
   return consortium.spec.organizations.map(({ name }) => {
     const claim = claims.find(({ organization }) => organization.name === name);
-    const { authority, managed } = organizations.find((organization) => organization.name === name) ?? {};
-    const elsewhere = remoteAuthorities(observation).find(({ organization }) => organization === name);
+    const { ca, managed } = organizations.find((organization) => organization.name === name) ?? {};
+    const remote = remoteCaExpiries(observation).find(({ organization }) => organization === name);
     const recorded = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
     // `caNotAfter` is how a lost CA is detected. Omit it under cert-manager, so that `spec.issuerRef` can be removed
     // later.
-    const here = authority?.kind !== 'present' ? recorded : managed ? undefined : expiry(authority.value);
-    const caNotAfter = elsewhere ? elsewhere.notAfter && seconds(elsewhere.notAfter) : here;
+    const here = ca?.kind !== 'present' ? recorded : managed ? undefined : expiry(ca.value);
+    const caNotAfter = remote ? remote.notAfter && seconds(remote.notAfter) : here;
     return {
       name,
       ...(claim ? { namespace: claim.namespace } : {}),
@@ -281,15 +281,13 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
 
 /** Lists the expiry of the operator's certificates and each organization's CA. Nodes report their own certificates. */
 function certificateRecords(observation: Observation): ConsortiumStatus['certificates'] {
-  const { operator, operatorAuthority, organizations } = observation;
-  const { client, caNotAfter } = operatorAuthority;
+  const { operator, operatorCa, organizations } = observation;
+  const { client, caNotAfter } = operatorCa;
   return [
     { name: `${operator.namespace}/${objectNames.operatorCaSecret}`, notAfter: caNotAfter },
     { name: `${operator.namespace}/${client.secretName}`, notAfter: client.notAfter },
-    ...organizations.flatMap(({ namespace, authority }) =>
-      authority.kind === 'present'
-        ? [{ name: `${namespace}/${objectNames.organizationCa}`, notAfter: expiry(authority.value) }]
-        : [],
+    ...organizations.flatMap(({ namespace, ca }) =>
+      ca.kind === 'present' ? [{ name: `${namespace}/${objectNames.organizationCa}`, notAfter: expiry(ca.value) }] : [],
     ),
   ];
 }
@@ -308,10 +306,10 @@ function summary(observation: Observation): string {
   const ready = validators.filter((node) => notReady(node) === undefined).length;
   const members = observation.nodes.filter((node) => !node.declared);
   const serving = members.filter((node) => isTrue(node.quorumNode?.status?.conditions, 'Ready')).length;
-  const elsewhere = spec.validators.length - spec.validators.filter(({ node }) => node !== undefined).length;
+  const remote = spec.validators.length - spec.validators.filter(({ node }) => node !== undefined).length;
   return [
     `${spec.organizations.length} organizations`,
-    `${ready}/${spec.validators.length - elsewhere} validators ready${elsewhere > 0 ? ` and ${elsewhere} elsewhere` : ''}`,
+    `${ready}/${spec.validators.length - remote} validators ready${remote > 0 ? ` and ${remote} elsewhere` : ''}`,
     ...(members.length > 0 ? [`${serving}/${members.length} members ready`] : []),
   ].join(', ');
 }

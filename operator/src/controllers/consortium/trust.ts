@@ -5,10 +5,10 @@ import type { Observation, ObservedOrganization } from './observation.ts';
  * Returns the PEM bundle that an organization's own pods trust, with the issuing CA first. Undefined while it has no
  * CA.
  */
-export function organizationBundle({ authority, rotation, managed }: ObservedOrganization): string | undefined {
-  if (authority.kind !== 'present') return undefined;
+export function organizationBundle({ ca, rotation, managed }: ObservedOrganization): string | undefined {
+  if (ca.kind !== 'present') return undefined;
   if (managed) return managed.bundle;
-  return bundle([rotation ? trustBundle(rotation.state) : authority.value]);
+  return bundle([rotation ? trustBundle(rotation.state) : ca.value]);
 }
 
 /**
@@ -16,8 +16,7 @@ export function organizationBundle({ authority, rotation, managed }: ObservedOrg
  * shrinks by accident. The order stays the same when a new CA starts issuing, to avoid restarting Tessera.
  */
 export function memberBundles({ consortium, organizations, claims }: Observation): Map<string, string> | undefined {
-  if (claims.length !== organizations.length || organizations.some(({ authority }) => authority.kind !== 'present'))
-    return undefined;
+  if (claims.length !== organizations.length || organizations.some(({ ca }) => ca.kind !== 'present')) return undefined;
   const pems = [...consortium.spec.organizations]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, remote }): [string, string] => {

@@ -2,13 +2,13 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { expect, test } from 'vitest';
 import { account, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
 import { withSigning } from './account-signing.ts';
-import type { DoorPolicies } from './policies.ts';
+import type { GatewayPolicies } from './policies.ts';
 import { status } from './status.ts';
 
 const { name, keyId } = account;
 const address = account.address.toLowerCase();
 
-function gateway(reported: object, hsmReady = true): DoorPolicies {
+function gateway(reported: object, hsmReady = true): GatewayPolicies {
   return {
     node: 'alpha-member',
     signing: { hsmReady, accounts: [{ name, address, keyId, ready: true, ...reported }] },
@@ -20,7 +20,7 @@ const fails = gateway({ ready: false, problem: 'SIGNATURE_WRONG' });
 const known = signer({ database: { embedded: {} } }, knownStatus);
 const verifiedBefore = { ...known, status: { ...knownStatus, accounts: [{ ...account, verified: true }] } };
 
-test.each<[string, HsmSigner, DoorPolicies[], boolean | undefined, string | undefined]>([
+test.each<[string, HsmSigner, GatewayPolicies[], boolean | undefined, string | undefined]>([
   ['no user has logged in', known, [gateway({})], undefined, undefined],
   ['one gateway has signed', known, [gateway({}), signs], true, undefined],
   ['the gateways restarted after one had signed', verifiedBefore, [gateway({})], true, undefined],
@@ -29,9 +29,9 @@ test.each<[string, HsmSigner, DoorPolicies[], boolean | undefined, string | unde
   ['another account has signed', known, [gateway({ address: '0x01', verified: true })], undefined, undefined],
   ['one of two gateways fails', verifiedBefore, [signs, fails], undefined, 'SIGNATURE_WRONG'],
   ['an older gateway lacks the key', known, [gateway({ ready: false })], undefined, 'KEY_NOT_FOUND'],
-])('reports whether an account can sign when %s', (_, declared, doors, verified, code) => {
+])('reports whether an account can sign when %s', (_, declared, gateways, verified, code) => {
   const found = status(
-    observation({ signer: declared, token: made, pin: pins, postgres: undefined, doors }),
+    observation({ signer: declared, token: made, pin: pins, postgres: undefined, gateways }),
     [],
     { kind: 'none' },
     new Date(0),
@@ -49,6 +49,6 @@ test('a retired account has no problem', () => {
 
 test('an imported key that became exportable cannot sign', () => {
   const keys = [{ id: keyId, address, attributes: { ...account.attributes, extractable: true } }];
-  const doors = [{ ...signs, signing: { ...signs.signing!, keys } }];
-  expect(withSigning({ ...account, imported: true }, known, doors).problem).toContain('KEY_EXPORTABLE');
+  const gateways = [{ ...signs, signing: { ...signs.signing!, keys } }];
+  expect(withSigning({ ...account, imported: true }, known, gateways).problem).toContain('KEY_EXPORTABLE');
 });

@@ -6,7 +6,7 @@ import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
-import type { DoorPolicies } from './policies.ts';
+import type { GatewayPolicies } from './policies.ts';
 
 type Account = NonNullable<HsmSignerStatus['accounts']>[number];
 
@@ -16,9 +16,9 @@ type Report = { readonly kind: 'signs' | 'untested' } | { readonly kind: 'fails'
  * Adds `verified` or `problem` to an account. A restarted gateway cannot test a key until a user logs in, so `verified` is
  * kept until a gateway reports a problem.
  */
-export function withSigning(account: Account, signer: HsmSigner, doors: readonly DoorPolicies[]): Account {
+export function withSigning(account: Account, signer: HsmSigner, gateways: readonly GatewayPolicies[]): Account {
   if (account.retired) return account;
-  const reports = doors.map((door) => reportOf(door, account, signer.spec.token.exportable));
+  const reports = gateways.map((gateway) => reportOf(gateway, account, signer.spec.token.exportable));
   const [problem] = reports.flatMap((report) => (report.kind === 'fails' ? [report.problem] : [])).sort();
   if (problem !== undefined) return { ...account, problem: problem.slice(0, 1024) };
   const before = signer.status?.accounts?.find(({ address }) => address === account.address);
@@ -26,7 +26,7 @@ export function withSigning(account: Account, signer: HsmSigner, doors: readonly
   return verified ? { ...account, verified } : account;
 }
 
-function reportOf({ node, signing }: DoorPolicies, account: Account, exportable: boolean | undefined): Report {
+function reportOf({ node, signing }: GatewayPolicies, account: Account, exportable: boolean | undefined): Report {
   const isAccount = ({ address }: { address: string }) => address.toLowerCase() === account.address.toLowerCase();
   const reported = signing?.accounts?.find(isAccount);
   if (signing === undefined || reported === undefined) return { kind: 'untested' };

@@ -62,7 +62,7 @@ function cached<T extends KubeObject>(
 }
 
 /** Applies the objects that do not depend on the token: the Services and the policies ConfigMap. */
-export async function applyGround(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   await apply(deps, SERVICES, signerService(frame));
   await apply(deps, SERVICES, signerOpsService(frame));
@@ -101,7 +101,7 @@ export async function createSecrets(deps: ChildDeps, observation: SignerObservat
 }
 
 /** Creates the token Job and its prerequisites. */
-export async function makeToken(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+export async function createTokenJob(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   const plan = tokenPlan(observation);
   await createSecrets(deps, observation);

@@ -17,20 +17,20 @@ import {
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
-import { DoorPolicyWatch } from './door-policies.ts';
+import { GatewayPolicyWatch } from './door-policies.ts';
 import { reconcileSigner } from './reconcile.ts';
 
 const CONCURRENCY = 4;
 
 export function hsmSignerController(deps: ControllerDeps): Controller {
-  const doors = new DoorPolicyWatch(deps);
+  const gateways = new GatewayPolicyWatch(deps);
   return new Controller({
     name: 'hsmsigner',
     primary: deps.informers.of(HSMSIGNERS),
     concurrency: CONCURRENCY,
     log: deps.log,
     now: deps.now,
-    reconcile: (key) => reconcileSigner(deps, key, doors),
+    reconcile: (key) => reconcileSigner(deps, key, gateways),
     watches: watches(deps),
   });
 }

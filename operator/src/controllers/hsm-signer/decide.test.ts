@@ -180,8 +180,8 @@ describe('the headline finding of an HsmSigner', () => {
 
 describe('the next step for the token', () => {
   const step = (changes: Partial<SignerObservation>) => {
-    const seen = observation(changes);
-    return tokenStep(seen, decide(seen), now);
+    const observed = observation(changes);
+    return tokenStep(observed, decide(observed), now);
   };
   it.each<[string, Partial<SignerObservation>, unknown]>([
     ['creates a token when none exists', {}, { kind: 'make' }],
@@ -238,27 +238,29 @@ describe('the next step for the token', () => {
 
 describe('the HsmSigner status', () => {
   const statusOf = (changes: Partial<SignerObservation>) => {
-    const seen = observation(changes);
-    const findings = decide(seen);
-    return status(seen, findings, tokenStep(seen, findings, now), now);
+    const observed = observation(changes);
+    const findings = decide(observed);
+    return status(observed, findings, tokenStep(observed, findings, now), now);
   };
   const verdictOf = (changes: Partial<SignerObservation>) => {
-    const seen = observation(changes);
-    const findings = decide(seen);
-    return verdict(seen, findings, tokenStep(seen, findings, now));
+    const observed = observation(changes);
+    const findings = decide(observed);
+    return verdict(observed, findings, tokenStep(observed, findings, now));
   };
-  const there = { token: made, pin: pins } as const;
+  const withToken = { token: made, pin: pins } as const;
 
   it('is ready once the token exists and any provisioned database is ready', () => {
-    expect(verdictOf(there)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
-    expect(verdictOf({ ...there, postgres: { pod: readyPod(false) } })).toMatchObject({ reason: 'DatabaseStarting' });
+    expect(verdictOf(withToken)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
+    expect(verdictOf({ ...withToken, postgres: { pod: readyPod(false) } })).toMatchObject({
+      reason: 'DatabaseStarting',
+    });
     const terminated = { exitCode: 1, message: 'The volume holds data of PostgreSQL 15.\n' };
     const restarting = (state: object, restartCount = 1) => {
       const pod = readyPod(false);
       pod.status!.containerStatuses = [
         partial<ContainerStatus>({ name: 'postgres', restartCount, state, lastState: { terminated } }),
       ];
-      return verdictOf({ ...there, postgres: { pod } });
+      return verdictOf({ ...withToken, postgres: { pod } });
     };
     expect(restarting({ waiting: { reason: 'CrashLoopBackOff' } })).toMatchObject({
       reason: 'DatabaseFailing',
@@ -267,13 +269,16 @@ describe('the HsmSigner status', () => {
     expect(restarting({ running: {} })).toMatchObject({ reason: 'DatabaseStarting' });
     for (const state of [{ running: {} }, { terminated }])
       expect(restarting(state, 3)).toEqual(restarting({ waiting: { reason: 'CrashLoopBackOff' } }));
-    expect(verdictOf({ ...there, postgres: { pod: readyPod() } })).toMatchObject({ kind: 'ready' });
-    expect(verdictOf({ ...there, postgres: undefined })).toMatchObject({ kind: 'ready' });
+    expect(verdictOf({ ...withToken, postgres: { pod: readyPod() } })).toMatchObject({ kind: 'ready' });
+    expect(verdictOf({ ...withToken, postgres: undefined })).toMatchObject({ kind: 'ready' });
     expect(verdictOf({ postgres: { pod: readyPod() } })).toMatchObject({ kind: 'progressing', reason: 'TokenPending' });
   });
 
   it('lists the token, accounts and database', () => {
-    const { token, accounts, service, database, conditions } = statusOf({ ...there, postgres: { pod: readyPod() } });
+    const { token, accounts, service, database, conditions } = statusOf({
+      ...withToken,
+      postgres: { pod: readyPod() },
+    });
     expect(token).toEqual({ label: 'alpha-signer', serial: SERIAL });
     expect(accounts).toEqual([account]);
     expect(service).toMatchObject({ label: 'alpha-signer-service', keyId: 'fedcba9876543210' });
@@ -303,7 +308,7 @@ describe('the HsmSigner status', () => {
   });
 
   it('reports pending or failed key generation while TokenPresent stays true', () => {
-    const growing = { ...there, signer: grown, postgres: undefined };
+    const growing = { ...withToken, signer: grown, postgres: undefined };
     expect(verdictOf(growing)).toMatchObject({ kind: 'progressing', reason: 'KeysNotInToken' });
     expect(verdictOf({ ...growing, job: job('Failed') })).toMatchObject({ kind: 'failing', reason: 'TokenJobFailed' });
     expect(statusOf({ ...growing, job: job('Failed') }).conditions).toContainEqual(

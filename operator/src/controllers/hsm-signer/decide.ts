@@ -403,9 +403,9 @@ export type TokenStep =
 export function tokenStep(observation: SignerObservation, findings: readonly Finding[], now: Date): TokenStep {
   const { job } = observation;
   if (!jobNeeded(observation)) return job && !running(job) ? { kind: 'cleanUp' } : { kind: 'none' };
-  const stands = (finding: Finding) =>
-    finding.blocks === 'children' || finding.blocks === 'token' || standsInJobsWay.has(finding.reason);
-  if (findings.some(stands)) return { kind: 'none' };
+  const blocksJob = (finding: Finding) =>
+    finding.blocks === 'children' || finding.blocks === 'token' || jobBlockingReasons.has(finding.reason);
+  if (findings.some(blocksJob)) return { kind: 'none' };
   if (observation.jobOutdated)
     return { kind: 'retry', afterSeconds: 0, message: 'it could not start with the previous pod settings' };
   // A completed Job also needs a retry: keys were added after it started, or the Secret was emptied.
@@ -424,7 +424,7 @@ export function tokenStep(observation: SignerObservation, findings: readonly Fin
 }
 
 /** Reasons that block the Job even when their finding blocks nothing else. */
-const standsInJobsWay = new Set<Reason>([
+const jobBlockingReasons = new Set<Reason>([
   reasons.PinSecretInvalid,
   reasons.PinSecretNotFound,
   reasons.PinRefused,

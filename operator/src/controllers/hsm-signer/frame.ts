@@ -1,6 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { type ChildOf, childLabels, selectorLabels } from '../../domain/workload/labels.ts';
+import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/workload/labels.ts';
 import type { Environment } from '../../domain/workload/resources.ts';
 
 /** Identity and ownership shared by all child objects of a signer. */
@@ -27,7 +27,7 @@ export function frameOf(signer: HsmSigner): SignerFrame {
   };
 }
 
-export type SignerComponent = Extract<ChildOf['component'], 'signer' | 'signer-token' | 'postgres'>;
+export type SignerComponent = Extract<ChildIdentity['component'], 'signer' | 'signer-token' | 'postgres'>;
 
 /** Returns the labels of a child object. They omit the `signer` label, by which the Service selects signing pods. */
 export function signerLabels(frame: SignerFrame, component: SignerComponent): Record<string, string> {

@@ -9,7 +9,7 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
-import { type GivenCertificate, givenCertificate } from '../../domain/pki/given.ts';
+import { type UserCertificate, userCertificate } from '../../domain/pki/given.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
@@ -73,11 +73,11 @@ async function secret(deps: GatherDeps, namespace: string, name: string): Promis
   return deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }
 
-async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<GivenCertificate | undefined> {
+async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<UserCertificate | undefined> {
   const name = spec.database.postgres?.certificate?.secretRef?.name;
   return name === undefined
     ? undefined
-    : givenCertificate(name, await secret(deps, metadata.namespace!, name), deps.now());
+    : userCertificate(name, await secret(deps, metadata.namespace!, name), deps.now());
 }
 
 function readPins(found: Secret | undefined): PinReading {

@@ -9,8 +9,8 @@ it.each([
   ['true', 'a new signer', { signer: signer() }, 'none'],
   ['false', 'a new signer', { signer: signer() }, 'make'],
   ['true', 'a signer with keys', grown, 'make'],
-])('annotation hold-keys: %j holds the token Job only if true and no keys exist (%s)', (value, _, seen, step) => {
-  const metadata = { ...seen.signer.metadata, annotations: { [HOLD_KEYS_ANNOTATION]: value } };
-  const held = observation({ ...seen, signer: { ...seen.signer, metadata } });
+])('annotation hold-keys: %j holds the token Job only if true and no keys exist (%s)', (value, _, changes, step) => {
+  const metadata = { ...changes.signer.metadata, annotations: { [HOLD_KEYS_ANNOTATION]: value } };
+  const held = observation({ ...changes, signer: { ...changes.signer, metadata } });
   expect(tokenStep(held, decide(held), new Date(0)).kind).toBe(step);
 });

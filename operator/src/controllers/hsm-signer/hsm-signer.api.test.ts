@@ -7,7 +7,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import { type TokenConfig, tokenConfigSchema } from '@quorum-operator/common/contracts/token-config.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
@@ -84,20 +84,20 @@ async function prepare(name: string): Promise<string> {
     [labels.organization]: 'alpha',
     'pod-security.kubernetes.io/enforce': 'restricted',
   };
-  const authority = await createAuthority({ commonName: name, now: new Date(), days: 10 });
+  const ca = await createCa({ commonName: name, now: new Date(), days: 10 });
   await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
   await client.create(SECRETS, {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'organization-ca', namespace, labels: own },
     type: 'kubernetes.io/tls',
-    data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
+    data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }),
   });
   await client.create(CONFIGMAPS, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'organization-ca', namespace, labels: own },
-    data: { 'ca.crt': authority.certificatePem },
+    data: { 'ca.crt': ca.certificatePem },
   });
   await client.create<UntypedObject>(CONSORTIUMS, {
     apiVersion: `${GROUP}/v1alpha1`,
@@ -248,7 +248,7 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   stopAt(reason: string): Promise<{ accounts: number; reason: string | undefined }[]>;
 } {
   const stop = new AbortController();
-  const seen: { accounts: number; reason: string | undefined }[] = [];
+  const states: { accounts: number; reason: string | undefined }[] = [];
   const options = {
     namespace: namespace!,
     resourceVersion: resourceVersion!,
@@ -259,23 +259,23 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
     for await (const { object } of client.watch(HSMSIGNERS, options)) {
       const { accounts = [], conditions = [] } = (object as unknown as HsmSigner).status ?? {};
       const ready = conditions.find(({ type }) => type === 'Ready');
-      seen.push({ accounts: accounts.length, reason: ready?.reason });
+      states.push({ accounts: accounts.length, reason: ready?.reason });
     }
   })().catch((error: unknown) => {
     if (!stop.signal.aborted) throw error;
   });
   return {
     stopAt: async (reason) => {
-      await expect.poll(() => seen).toContainEqual({ accounts: 2, reason });
+      await expect.poll(() => states).toContainEqual({ accounts: 2, reason });
       stop.abort();
       await watching;
-      return seen;
+      return states;
     },
   };
 }
 
 /** Waits for two seconds without writes, then returns all writes to the namespace except Events. */
-async function quiet(namespace: string): Promise<string[]> {
+async function writesOnceIdle(namespace: string): Promise<string[]> {
   for (let last = -1; ; ) {
     const made = writes(await readAuditLog(apiServer().auditLog))
       .filter((entry) => entry.namespace === namespace && entry.resource !== 'events')
@@ -355,10 +355,10 @@ it('reports a missing database password, keeps it out of the status, and creates
     passwordSecretRef: { name: 'rds' },
   };
   await createSigner(`password-${unique}`, { database: { postgres } });
-  const says = (text: RegExp) =>
+  const expectReadyMessage = (text: RegExp) =>
     vi.waitFor(async () => expect((await condition(namespace, 'Ready'))?.message).toMatch(text), 30_000);
   await settled(namespace, 'DatabaseCredentialsNotFound');
-  await says(/Secret rds.*spec\.database\.postgres\.passwordSecretRef.*exist/);
+  await expectReadyMessage(/Secret rds.*spec\.database\.postgres\.passwordSecretRef.*exist/);
   const fingerprints = await appears(SECRETS, namespace, 'alpha-signer-fingerprint-keys');
   expect(secretText(fingerprints, 'key')).toHaveLength(43);
 
@@ -368,7 +368,7 @@ it('reports a missing database password, keeps it out of the status, and creates
   const metadata = { name: 'rds', namespace };
   await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: '\n' } });
   await changed('empty');
-  await says(/Secret rds.*key password/);
+  await expectReadyMessage(/Secret rds.*key password/);
   await client.patch(SECRETS, metadata, { stringData: { password: 'never-shown\n' } });
   await settled(namespace, 'TokenPending');
   expect(JSON.stringify(await signer(namespace))).not.toContain('never-shown');
@@ -555,11 +555,11 @@ it('makes no writes once Ready, even after an operator restart', async () => {
   await runJob(namespace);
   await runDatabase(namespace);
   await settled(namespace, 'Usable');
-  const before = await quiet(namespace);
+  const before = await writesOnceIdle(namespace);
   await running.pop()!.stop();
   await startOperator();
   await sleep(1500);
-  expect(await quiet(namespace)).toEqual(before);
+  expect(await writesOnceIdle(namespace)).toEqual(before);
 });
 
 it('reports a lost key, does not regenerate it, and recovers when it is restored', async () => {
@@ -644,8 +644,10 @@ it('reports a token Job that cannot pull, and replaces it when spec.pod names a 
   const state = { waiting: { reason: 'ImagePullBackOff' } };
   const containerStatuses = [{ name: 'token-init', image: 'i', imageID: '', ready: false, restartCount: 0, state }];
   await client.patch(PODS, key, { status: { containerStatuses } }, { subresource: 'status' });
-  const patience = { timeout: 30_000, interval: 50 };
-  await expect.poll(async () => (await condition(namespace, 'Ready'))?.message, patience).toContain('ImagePullBackOff');
+  const pollOptions = { timeout: 30_000, interval: 50 };
+  await expect
+    .poll(async () => (await condition(namespace, 'Ready'))?.message, pollOptions)
+    .toContain('ImagePullBackOff');
 
   const pod = { imagePullSecrets: [{ name: 'registry' }] };
   await client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { pod } });
@@ -654,7 +656,7 @@ it('reports a token Job that cannot pull, and replaces it when spec.pod names a 
     [STATEFULSETS, 'alpha-signer-postgres'],
   ] as const) {
     await expect
-      .poll(async () => (await get<Job | StatefulSet>(type, namespace, name))?.spec.template, patience)
+      .poll(async () => (await get<Job | StatefulSet>(type, namespace, name))?.spec.template, pollOptions)
       .toMatchObject({ metadata: { labels: { team: 'ledger' } }, spec: pod });
   }
   const certificate = new X509Certificate(
@@ -715,8 +717,8 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   });
   await vi.waitFor(
     async () => {
-      const doors = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-doors'))!.data!['doors.json']!);
-      expect(doors.doors).toEqual([
+      const gateways = JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-doors'))!.data!['doors.json']!);
+      expect(gateways.doors).toEqual([
         { name: 'alpha-member', url: `https://alpha-member.${namespace}.svc:8443`, tessera: 'alpha-tessera' },
       ]);
     },
@@ -734,7 +736,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   // Adding a key changes the pod template. The signer must not be Ready with the new account until the pods are
   // updated.
   await vi.waitFor(async () => expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined(), 30_000);
-  const told = watchSigner(await signer(namespace));
+  const signerWatch = watchSigner(await signer(namespace));
   await client.patch(HSMSIGNERS, key, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });
   await appears(JOBS, namespace, 'alpha-signer-token');
   expect(await runJob(namespace)).toBe('keys added');
@@ -745,7 +747,9 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   const settledStatus = { ...status, observedGeneration: next!.metadata.generation };
   await client.patch(DEPLOYMENTS, key, { status: settledStatus }, { subresource: 'status' });
   await settled(namespace, 'Usable');
-  const withBoth = (await told.stopAt('Usable')).filter(({ accounts }) => accounts === 2).map(({ reason }) => reason);
+  const withBoth = (await signerWatch.stopAt('Usable'))
+    .filter(({ accounts }) => accounts === 2)
+    .map(({ reason }) => reason);
   expect([...new Set(withBoth)]).toEqual(['SignersStarting', 'Usable']);
 
   await client.patch(HSMSIGNERS, key, { spec: { placement: 'Sidecar' } });

@@ -4,9 +4,9 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { account, job, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
-import { doorConfig } from '../../domain/gateway/config.ts';
+import { gatewayConfig } from '../../domain/gateway/config.ts';
 import { modulePlan } from '../../domain/gateway/module.ts';
-import { doorSigner } from '../../domain/gateway/signer.ts';
+import { gatewaySigner } from '../../domain/gateway/signer.ts';
 import { tokenConfig } from './build/token-job.ts';
 import { decide, tokenStep } from './decide.ts';
 import { frameOf } from './frame.ts';
@@ -24,16 +24,16 @@ const generated = { name: 'default' };
 const imported = (name: string, address: string) => ({ name, imported: { address } });
 
 function reconciled(keys: readonly object[], changes: Partial<SignerObservation> = {}) {
-  const seen = observation({
+  const observed = observation({
     signer: signer({ keys }, knownStatus),
     token,
     pin: pins,
     postgres: undefined,
     ...changes,
   });
-  const findings = decide(seen);
-  const step = tokenStep(seen, findings, now);
-  const { accounts, conditions } = status(seen, findings, step, now);
+  const findings = decide(observed);
+  const step = tokenStep(observed, findings, now);
+  const { accounts, conditions } = status(observed, findings, step, now);
   return { step, accounts, ready: conditions?.find(({ type }) => type === 'Ready') };
 }
 
@@ -56,7 +56,9 @@ it("the token Job's configuration marks only the imported key", () => {
 it('the gateway configuration marks only the imported account', () => {
   const keys = [generated, imported('owner', OWNER)];
   const declared = signer({ keys }, { ...knownStatus, accounts: reconciled(keys).accounts });
-  expect(doorConfig({} as never, { cors: [], signer: doorSigner(declared) } as never).signer?.accounts).toStrictEqual([
+  expect(
+    gatewayConfig({} as never, { cors: [], signer: gatewaySigner(declared) } as never).signer?.accounts,
+  ).toStrictEqual([
     { name: 'default', address: account.address, keyId: account.keyId },
     { name: 'owner', address: OWNER, keyId: '01', imported: true },
   ]);

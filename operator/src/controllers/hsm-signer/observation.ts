@@ -1,15 +1,15 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Deployment, Job, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
-import type { GivenCertificate } from '../../domain/pki/given.ts';
+import type { UserCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
-import type { DoorPolicies } from './policies.ts';
+import type { GatewayPolicies } from './policies.ts';
 import { PIN_KEYS, type PinKey, type PinReading, type TokenReading } from './readings.ts';
 import { replacementPending } from './replacement.ts';
 
@@ -37,7 +37,7 @@ export interface SignerObservation {
   /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
   /** User-supplied client certificate for the database, if any. */
-  readonly givenCertificate?: GivenCertificate | undefined;
+  readonly givenCertificate?: UserCertificate | undefined;
   /** State of the Secret that `passwordSecretRef` names. The password itself is not kept. */
   readonly databasePassword?: 'present' | 'noSecret' | 'noKey' | undefined;
   readonly pin: PinReading;
@@ -59,7 +59,7 @@ export interface SignerObservation {
   /** Set only with placement Deployment. */
   readonly pods?: DeploymentReading | undefined;
   /** The signing gateways' reports on their policies. Read last, after the policies ConfigMap is applied. */
-  readonly doors?: readonly DoorPolicies[] | undefined;
+  readonly gateways?: readonly GatewayPolicies[] | undefined;
 }
 
 /** Returns the keys in the spec, with the addresses of those that already exist. */
@@ -74,8 +74,8 @@ export function wantedKeys(signer: HsmSigner): WantedKey[] {
 
 /** Returns the names of the keys in the spec that the token is not known to have. */
 export function missingKeys({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): string[] {
-  const there = token.kind === 'made' ? token.file.keys : [];
-  return signer.spec.keys.map(({ name }) => name).filter((name) => !there.some((key) => key.name === name));
+  const inToken = token.kind === 'made' ? token.file.keys : [];
+  return signer.spec.keys.map(({ name }) => name).filter((name) => !inToken.some((key) => key.name === name));
 }
 
 /** Whether the token predates sealed Tessera keys and so lacks the sealing key. */
@@ -106,7 +106,7 @@ export interface DeploymentReading {
   readonly genesis?: GenesisReading | undefined;
   readonly issuers: readonly IssuerReading[];
   /** Gateways of the organization's nodes. */
-  readonly doors: readonly OtherDoor[];
+  readonly gateways: readonly OtherGateway[];
   readonly directory?: MemberDirectory | undefined;
   readonly deployment?: Deployment | undefined;
   /** Whether the Deployment was just changed, so that its status is stale. */

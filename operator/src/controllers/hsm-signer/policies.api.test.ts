@@ -11,8 +11,8 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import type { DoorTarget } from '../../domain/gateway-client/client.ts';
-import { DoorError } from '../../domain/gateway-client/errors.ts';
+import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
+import { GatewayError } from '../../domain/gateway-client/errors.ts';
 import { hsmSignerController } from './controller.ts';
 
 /**
@@ -22,7 +22,7 @@ import { hsmSignerController } from './controller.ts';
 
 const consortium = `pol${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
-const doors = new Map<string, { hash?: string; error?: string }>();
+const gateways = new Map<string, { hash?: string; error?: string }>();
 let api: ApiClient;
 let client: KubeClient;
 let operator: TestOperator;
@@ -30,9 +30,9 @@ let operator: TestOperator;
 shortenRequeues();
 
 function startOperator(): Promise<TestOperator> {
-  const status = async ({ servername }: DoorTarget) => {
-    const policies = doors.get(servername.split('.')[0]!);
-    if (policies === undefined) throw new DoorError('unreachable', `${servername} cannot be reached`);
+  const status = async ({ servername }: GatewayTarget) => {
+    const policies = gateways.get(servername.split('.')[0]!);
+    if (policies === undefined) throw new GatewayError('unreachable', `${servername} cannot be reached`);
     return { signer: { policies: { count: 0, ...policies } } };
   };
   const environment = {
@@ -41,8 +41,8 @@ function startOperator(): Promise<TestOperator> {
     DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
     DEFAULT_POSTGRES_IMAGE: 'postgres:1',
   };
-  const played = { status } as unknown as ControllerDeps['doors'];
-  return startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)], played);
+  const fakeGateways = { status } as unknown as ControllerDeps['gateways'];
+  return startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)], fakeGateways);
 }
 
 beforeAll(async () => {
@@ -126,14 +126,14 @@ test('a signer without policies delivers an explicit empty list to its gateways'
 test('a policy change is delivered, and the status shows which gateways enforce it', async () => {
   await Promise.all([pod('alpha-one'), pod('alpha-two')]);
   const before = policiesHash([]);
-  doors.set('alpha-one', { hash: before });
-  doors.set('alpha-two', { hash: before });
+  gateways.set('alpha-one', { hash: before });
+  gateways.set('alpha-two', { hash: before });
   await eventually(async () => expect((await condition())?.status).toBe('True'));
 
   await declare([{ name: 'payments', everyone: true, maxValuePerDay: '1000' }]);
   await eventually(async () => expect(parsePolicies(await delivered())).toHaveLength(1));
   const hash = policiesHash((await signer()).spec.policies);
-  doors.set('alpha-one', { hash });
+  gateways.set('alpha-one', { hash });
   await eventually(async () => {
     expect(await condition()).toMatchObject({
       status: 'False',
@@ -149,9 +149,9 @@ test('a policy change is delivered, and the status shows which gateways enforce 
       ],
     });
   });
-  doors.delete('alpha-two');
+  gateways.delete('alpha-two');
   await eventually(async () => expect((await condition())?.message).toContain('alpha-two.'));
-  doors.set('alpha-two', { hash });
+  gateways.set('alpha-two', { hash });
   await eventually(async () => expect(await condition()).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' }));
 });
 

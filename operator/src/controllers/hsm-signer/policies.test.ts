@@ -31,12 +31,12 @@ test('the operator rejects a time zone that does not exist', () => {
 });
 
 describe('condition PoliciesLoaded', () => {
-  const of = (...doors: Parameters<typeof policyStatus>[1]) =>
-    policiesCondition(declared, policyStatus(declared, doors));
+  const of = (...gateways: Parameters<typeof policyStatus>[1]) =>
+    policiesCondition(declared, policyStatus(declared, gateways));
 
   test('is true when every gateway enforces the policies in the spec', () => {
-    const doors = ['b', 'a'].map((node) => ({ node, policies: { hash, count: 1 } }));
-    expect(policyStatus(declared, doors)).toEqual({
+    const gateways = ['b', 'a'].map((node) => ({ node, policies: { hash, count: 1 } }));
+    expect(policyStatus(declared, gateways)).toEqual({
       hash,
       count: 1,
       doors: [
@@ -44,7 +44,7 @@ describe('condition PoliciesLoaded', () => {
         { node: 'b', hash },
       ],
     });
-    expect(of(...doors)).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' });
+    expect(of(...gateways)).toMatchObject({ status: 'True', reason: 'PoliciesLoaded' });
   });
 
   test.each([
@@ -61,8 +61,8 @@ describe('condition PoliciesLoaded', () => {
     ],
     ['an unreachable gateway', { error: 'no answer' }, 'no answer'],
     ['a gateway that reports no policies', {}, 'loaded'],
-  ])('is false for %s, and names it', (_name, door, message) => {
-    const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...door });
+  ])('is false for %s, and names it', (_name, gateway, message) => {
+    const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...gateway });
     expect(result).toMatchObject({ status: 'False', reason: 'PoliciesPending' });
     expect(result.message).toMatch(new RegExp(`spec\\.policies: late \\(.*${message}`));
     expect(result.message).not.toContain('good');

@@ -6,7 +6,7 @@ import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/dns.ts';
 
 /** A signing gateway's report on its policies. */
-export interface DoorPolicies {
+export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
   readonly node: string;
   /** Absent if the gateway is unreachable or reports no policies. */
@@ -32,13 +32,13 @@ export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | und
 /** Builds `status.policies`. */
 export function policyStatus(
   { spec }: Pick<HsmSigner, 'spec'>,
-  doors: readonly DoorPolicies[],
+  gateways: readonly GatewayPolicies[],
 ): NonNullable<HsmSignerStatus['policies']> {
   const hash = policiesHash(spec.policies);
   return {
     hash,
     count: spec.policies.length,
-    doors: [...doors]
+    doors: [...gateways]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map(({ node, policies, signing, error }) => {
         const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : 'has not loaded them yet');
@@ -70,13 +70,13 @@ export function policiesCondition(
     const message = `${problem}. The gateways keep enforcing the previous policies.`;
     return { type, status: 'False', reason: reasons.PoliciesInvalid, message };
   }
-  const doors = status.doors ?? [];
-  if (doors.length === 0) {
+  const gateways = status.doors ?? [];
+  if (gateways.length === 0) {
     return { type, status: 'Unknown', reason: reasons.PoliciesPending, message: 'No signing gateway is ready.' };
   }
-  const others = doors.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
+  const others = gateways.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
   if (others.length === 0) {
-    const message = `${doors.length === 1 ? 'The gateway enforces' : `All ${doors.length} gateways enforce`} the ${status.count} ${status.count === 1 ? 'policy' : 'policies'} in spec.policies.`;
+    const message = `${gateways.length === 1 ? 'The gateway enforces' : `All ${gateways.length} gateways enforce`} the ${status.count} ${status.count === 1 ? 'policy' : 'policies'} in spec.policies.`;
     return { type, status: 'True', reason: reasons.PoliciesLoaded, message };
   }
   const which = others.slice(0, 8).map(({ node, message }) => `${node} (${message})`);

@@ -3,43 +3,50 @@ import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import { policiesHash } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { AuthorityMissingError, type EnsuredCertificate } from '../../domain/pki/certificate.ts';
+import { CaMissingError, type EnsuredCertificate } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { followNamespace } from '../../domain/workload/follow.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { applyDatabase, applyGround, deleteJob, followDeletionPolicy, makeToken, removeTokenJob } from './children.ts';
+import {
+  applyBaseObjects,
+  applyDatabase,
+  createTokenJob,
+  deleteJob,
+  followDeletionPolicy,
+  removeTokenJob,
+} from './children.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, type TokenStep, tokenStep } from './decide.ts';
 import { applyDeployment } from './deployment/children.ts';
-import { podsCanBeMade } from './deployment/decide.ts';
-import type { DoorPolicyWatch } from './door-policies.ts';
+import { canCreatePods } from './deployment/decide.ts';
+import type { GatewayPolicyWatch } from './door-policies.ts';
 import { frameOf } from './frame.ts';
 import { gather } from './gather.ts';
 import type { DeploymentReading, SignerObservation } from './observation.ts';
 import { status, tokenStatus, verdict } from './status.ts';
 
 /** Requeue delay while waiting for an unwatched object, such as a user's Secret or an EndpointSlice. */
-const LOOK_AGAIN_SECONDS = 5;
+const UNWATCHED_REQUEUE_SECONDS = 5;
 /** Requeue delay for rereading a user-supplied certificate or database password. */
-const LOOK_AT_GIVEN_SECONDS = 300;
+const USER_SECRET_REQUEUE_SECONDS = 300;
 /** Interval for polling the gateways' policies: `other` while any gateway is outdated, `same` when all are current. */
-const ASK_DOORS_SECONDS = { other: 3, same: 30 } as const;
+const GATEWAY_POLL_SECONDS = { other: 3, same: 30 } as const;
 
 /** Reconciles one HsmSigner: gathers, decides, applies and writes the status. */
-export async function reconcileSigner(deps: ControllerDeps, key: Key, doors: DoorPolicyWatch): Promise<Outcome> {
+export async function reconcileSigner(deps: ControllerDeps, key: Key, gateways: GatewayPolicyWatch): Promise<Outcome> {
   const signer = deps.informers.of(HSMSIGNERS).get(key);
   // The garbage collector deletes the children. PINs, token and volume are kept unless `deletionPolicy` is Delete.
   if (!signer || signer.metadata.deletionTimestamp) return { kind: 'done' };
   const rejections = new Rejections(deps, HSMSIGNERS, signer);
-  return rejections.during(() => reconcile({ ...deps, rejections }, signer, doors));
+  return rejections.during(() => reconcile({ ...deps, rejections }, signer, gateways));
 }
 
 type SignerDeps = ControllerDeps & { readonly rejections: Rejections };
 
-async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyWatch): Promise<Outcome> {
+async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayPolicyWatch): Promise<Outcome> {
   const { rejections } = deps;
   const { namespace } = signer.metadata;
   // Wait for the caches. After a restart they are empty, which would look like an unprepared organization.
@@ -53,30 +60,30 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, doors: DoorPolicyW
     const [, database, pods] = await Promise.all([
       rejections.attempt(() => takeTokenStep(deps, observation, step)),
       rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
-      rejections.attempt(() => podsOf(deps, observation, findings)),
+      rejections.attempt(() => reconcilePods(deps, observation, findings)),
     ]);
     // Report certificates only if both steps ran, or the status would drop the other step's certificates.
-    const seenTo = database && pods ? bothOf(database, pods) : {};
+    const certificateResult = database && pods ? mergeCertificateResults(database, pods) : {};
     const hash = policiesHash(signer.spec.policies);
     observation = {
       ...observation,
-      ...seenTo,
+      ...certificateResult,
       pods: pods?.pods ?? observation.pods,
-      doors: await doors.read(namespace!, signer.metadata.name, hash),
+      gateways: await gateways.read(namespace!, signer.metadata.name, hash),
     };
     renewSeconds = Math.min(
       ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),
       // User-supplied Secrets are not watched.
-      ...(observation.givenCertificate || observation.databasePassword ? [LOOK_AT_GIVEN_SECONDS] : []),
-      ...(observation.doors ?? []).map(({ policies }) =>
-        policies?.hash === hash && !policies.error ? ASK_DOORS_SECONDS.same : ASK_DOORS_SECONDS.other,
+      ...(observation.givenCertificate || observation.databasePassword ? [USER_SECRET_REQUEUE_SECONDS] : []),
+      ...(observation.gateways ?? []).map(({ policies }) =>
+        policies?.hash === hash && !policies.error ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
       ),
     );
   }
   // Apply `deletionPolicy` even when blocked. A user who sets Retain may delete the signer next, and would lose its
   // keys.
   if (blocked(findings, 'children')) await rejections.attempt(() => followDeletionPolicy(deps, frameOf(signer)));
-  await tell(deps, observation, findings, step);
+  await writeStatus(deps, observation, findings, step);
   return next(findings, observation, step, renewSeconds);
 }
 
@@ -85,26 +92,26 @@ function blocked(findings: readonly Finding[], what: Finding['blocks']): boolean
 }
 
 async function takeTokenStep(deps: ControllerDeps, observation: SignerObservation, step: TokenStep): Promise<void> {
-  await applyGround(deps, observation);
+  await applyBaseObjects(deps, observation);
   const { job } = observation;
-  if (step.kind === 'make') await makeToken(deps, observation);
+  if (step.kind === 'make') await createTokenJob(deps, observation);
   if (step.kind === 'retry' && step.afterSeconds === 0 && job) await deleteJob(deps, job);
   if (step.kind === 'cleanUp' && job) await removeTokenJob(deps, observation, job);
 }
 
-type SeenTo = Pick<SignerObservation, 'certificates' | 'certificateProblem'>;
+type CertificateResult = Pick<SignerObservation, 'certificates' | 'certificateProblem'>;
 
 /** @returns the certificates, or the reason why there are none. A missing CA is also added to `findings`. */
 async function withCertificates(
   findings: Finding[],
   what: 'database' | 'pods',
   apply: () => Promise<EnsuredCertificate[]>,
-): Promise<SeenTo> {
+): Promise<CertificateResult> {
   if (blocked(findings, what)) return {};
   try {
     return { certificates: await apply() };
   } catch (error) {
-    if (!(error instanceof AuthorityMissingError)) throw error;
+    if (!(error instanceof CaMissingError)) throw error;
     findings.push({
       kind: 'waiting',
       reason: reasons.CertificateNotReady,
@@ -119,25 +126,25 @@ async function withCertificates(
  * Applies the signer's Deployment once the token is known, or removes it with placement Sidecar. It uses the accounts
  * that this reconcile will write to the status, so that the signer is not Ready while its pods have the old ones.
  */
-async function podsOf(
+async function reconcilePods(
   deps: ControllerDeps,
   observation: SignerObservation,
   findings: Finding[],
-): Promise<SeenTo & Pick<SignerObservation, 'pods'>> {
+): Promise<CertificateResult & Pick<SignerObservation, 'pods'>> {
   const { pods } = observation;
   const status = { ...observation.signer.status, ...tokenStatus(observation, findings) } as HsmSigner['status'];
   const signer = { ...observation.signer, status };
-  if (signer.spec.placement === 'Deployment' && !podsCanBeMade(signer)) return {};
+  if (signer.spec.placement === 'Deployment' && !canCreatePods(signer)) return {};
   let deployment: Partial<DeploymentReading> = {};
-  const seenTo = await withCertificates(findings, 'pods', async () => {
+  const certificateResult = await withCertificates(findings, 'pods', async () => {
     const applied = await applyDeployment(deps, { ...observation, signer });
     deployment = applied.reading;
     return applied.certificates;
   });
-  return { ...seenTo, ...(pods && { pods: { ...pods, ...deployment } }) };
+  return { ...certificateResult, ...(pods && { pods: { ...pods, ...deployment } }) };
 }
 
-function bothOf(one: SeenTo, other: SeenTo): SeenTo {
+function mergeCertificateResults(one: CertificateResult, other: CertificateResult): CertificateResult {
   const problem = one.certificateProblem ?? other.certificateProblem;
   const certificates = [...(one.certificates ?? []), ...(other.certificates ?? [])];
   const known = one.certificates !== undefined || other.certificates !== undefined;
@@ -148,7 +155,7 @@ function bothOf(one: SeenTo, other: SeenTo): SeenTo {
 }
 
 /** Writes the status and emits events for changes. */
-async function tell(
+async function writeStatus(
   deps: SignerDeps,
   observation: SignerObservation,
   findings: readonly Finding[],
@@ -177,7 +184,7 @@ function next(
   const result = verdict(observation, findings, step);
   if (step.kind === 'retry') return { kind: 'requeue', afterSeconds: Math.max(1, step.afterSeconds) };
   // User-supplied Secrets are not watched, so poll until they are created or restored.
-  const outside = findings.some(({ reason }) =>
+  const needsPolling = findings.some(({ reason }) =>
     (
       [
         reasons.PinSecretNotFound,
@@ -192,7 +199,7 @@ function next(
       ] as string[]
     ).includes(reason),
   );
-  if (outside) return { kind: 'requeue', afterSeconds: LOOK_AGAIN_SECONDS };
+  if (needsPolling) return { kind: 'requeue', afterSeconds: UNWATCHED_REQUEUE_SECONDS };
   // Only the gateways can report that an account signs again.
   if (result.kind === 'stalled' && result.reason !== reasons.AccountCannotSign)
     return { kind: 'stalled', reason: result.reason, message: result.message };

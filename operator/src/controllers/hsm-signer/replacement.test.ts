@@ -1,12 +1,12 @@
 import { hsmSignerSpec, hsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { parseDoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { parseGatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { tokenConfigSchema } from '@quorum-operator/common/contracts/token-config.ts';
 import { LOGINS_NOT_SEPARATED, REPLACEMENT_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import type { SerialChange, TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { describe, expect, it } from 'vitest';
 import { account, job, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
-import { doorConfig } from '../../domain/gateway/config.ts';
-import { doorSigner } from '../../domain/gateway/signer.ts';
+import { gatewayConfig } from '../../domain/gateway/config.ts';
+import { gatewaySigner } from '../../domain/gateway/signer.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, tokenStep } from './decide.ts';
 import { frameOf } from './frame.ts';
@@ -33,7 +33,7 @@ const proved = (serials: string[], accountProof: 'Signature' | 'FirstLogin' = 'S
 function reconciled(
   token: object,
   known: SignerObservation['token'] | undefined,
-  seenNow: Partial<SignerObservation> = {},
+  overrides: Partial<SignerObservation> = {},
   path = '/lib/vendor.so',
 ) {
   const spec = {
@@ -42,26 +42,35 @@ function reconciled(
     database: { embedded: {} },
   };
   const before = known && tokenStatus(observation({ token: known }), []);
-  const seen = observation({
+  const observed = observation({
     signer: signer(spec, before),
     token: known ?? { kind: 'absent' },
     pin: pins,
     postgres: undefined,
-    ...seenNow,
+    ...overrides,
   });
-  const findings = decide(seen);
-  const step = tokenStep(seen, findings, now);
-  const after = status(seen, findings, step, now);
+  const findings = decide(observed);
+  const step = tokenStep(observed, findings, now);
+  const after = status(observed, findings, step, now);
   const condition = (type: string) => after.conditions?.find((each) => each.type === type);
-  return { seen, step: step.kind, after, ready: condition('Ready')!, condition, events: custodyEvents(before, after) };
+  return {
+    observed,
+    step: step.kind,
+    after,
+    ready: condition('Ready')!,
+    condition,
+    events: custodyEvents(before, after),
+  };
 }
 
-function gatewayOf({ seen, after }: ReturnType<typeof reconciled>) {
+function gatewayOf({ observed, after }: ReturnType<typeof reconciled>) {
   const limits = { requestsPerSecond: 1, burst: 1, concurrency: 1, maxBodyBytes: 1024, maxBatch: 1 };
   const chain = { chainId: 2, genesisSha256: 'g', configHash: 'c' };
-  const plan = { chain, issuers: [], cors: [], limits, signer: doorSigner({ ...seen.signer, status: after }) };
-  return parseDoorConfig(doorConfig({ ...frameOf(seen.signer), role: 'Member' } as never, plan as never), 'test')
-    .signer!;
+  const plan = { chain, issuers: [], cors: [], limits, signer: gatewaySigner({ ...observed.signer, status: after }) };
+  return parseGatewayConfig(
+    gatewayConfig({ ...frameOf(observed.signer), role: 'Member' } as never, plan as never),
+    'test',
+  ).signer!;
 }
 
 describe('a token replacement', () => {
@@ -72,10 +81,10 @@ describe('a token replacement', () => {
     ['a lost Secret', { kind: 'absent' } as const],
     ['an unverified Secret from the new device', on('B')],
   ])('starts the Job without the account PIN and keeps the old token in the status, given %s', (_, token) => {
-    const { seen, step, ready, after } = reconciled(declared, on('A'), { token, pin: noAccountPin });
+    const { observed, step, ready, after } = reconciled(declared, on('A'), { token, pin: noAccountPin });
     expect([step, ready.reason, after.token?.serial]).toEqual(['make', 'ReplacementPending', 'A']);
-    expect(wantedSerials(seen)).toEqual({ account: 'B', service: 'B' });
-    expect(tokenConfigSchema.shape.replacement.parse(replacementConfig(seen))).toMatchObject({
+    expect(wantedSerials(observed)).toEqual({ account: 'B', service: 'B' });
+    expect(tokenConfigSchema.shape.replacement.parse(replacementConfig(observed))).toMatchObject({
       earlierSerials: ['A'],
       accounts: [{ address: account.address, id: account.keyId, required: true }],
       serviceAddress: made.file.service.keys[0]!.address,
@@ -102,15 +111,15 @@ describe('a token replacement', () => {
     ['overwriting the first entry', changes('B', 'C'), 'C', ['A', 'B']],
     ['returning to the first device', changes('A', 'B', 'A'), 'A', ['B']],
   ])('keeps every earlier serial after a second replacement: %s', (_, replacements, serial, earlierSerials) => {
-    const { seen, step } = reconciled({ serial: 'A', replacements }, proved(['A', 'B']));
-    expect([step, wantedSerials(seen).account]).toEqual(['make', serial]);
-    expect(replacementConfig(seen)?.earlierSerials).toEqual(earlierSerials);
+    const { observed, step } = reconciled({ serial: 'A', replacements }, proved(['A', 'B']));
+    expect([step, wantedSerials(observed).account]).toEqual(['make', serial]);
+    expect(replacementConfig(observed)?.earlierSerials).toEqual(earlierSerials);
   });
 
   it('stays in force when the field is removed', () => {
     const result = reconciled({ serial: 'A', service: { serial: 'A' } }, proved(['A', 'B']));
     expect([result.ready.reason, gatewayOf(result).hsm.earlierSerials]).toEqual(['Usable', ['A']]);
-    expect(wantedSerials(result.seen)).toEqual({ account: 'B', service: 'B' });
+    expect(wantedSerials(result.observed)).toEqual({ account: 'B', service: 'B' });
   });
 
   it('is verified again with signatures once the account PIN is available', () => {
@@ -213,8 +222,8 @@ it.each(['', '#12:34/56', '\u{fffd}\u{1}'.repeat(8)])(
     const result = reconciled({}, on(serial));
     expect(hsmSignerStatus.parse(result.after)).toMatchObject({ token: { serial }, service: { serial } });
     expect(gatewayOf(result).hsm.tokenSerial).toBe(serial);
-    const { seen, step } = reconciled({ replacements: changes(serial, 'B') }, on(serial));
-    expect([step, tokenConfigSchema.shape.replacement.parse(replacementConfig(seen))?.earlierSerials]).toEqual([
+    const { observed, step } = reconciled({ replacements: changes(serial, 'B') }, on(serial));
+    expect([step, tokenConfigSchema.shape.replacement.parse(replacementConfig(observed))?.earlierSerials]).toEqual([
       'make',
       [serial],
     ]);
@@ -226,7 +235,7 @@ it('a signer without replacements or exportable keys has neither in its gateway 
 });
 
 it('replacements are refused for SoftHSM, and when they change nothing', () => {
-  const { spec } = reconciled({}, on('A')).seen.signer;
+  const { spec } = reconciled({}, on('A')).observed.signer;
   expect(() => signer({ token: { replacements: changes('A', 'B') } })).toThrow(/token\.replacements.*SoftHSM/);
   expect(() => hsmSignerSpec.parse({ ...spec, token: { ...spec.token, replacements: changes('A', 'A') } })).toThrow(
     /from.*to.*differ/,
@@ -235,9 +244,9 @@ it('replacements are refused for SoftHSM, and when they change nothing', () => {
 
 it("the event for a new token is emitted once and names the user's PIN Secret", () => {
   const first = reconciled({}, undefined, { token: made });
-  expect(tokenEvents(first.seen.signer, first.after)).toMatchObject([
+  expect(tokenEvents(first.observed.signer, first.after)).toMatchObject([
     { reason: 'TokenMade', message: expect.stringMatching(/Secrets \S+-token.* pins\b/) },
   ]);
   const later = reconciled({}, made);
-  expect(tokenEvents(later.seen.signer, later.after)).toEqual([]);
+  expect(tokenEvents(later.observed.signer, later.after)).toEqual([]);
 });

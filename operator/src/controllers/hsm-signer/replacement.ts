@@ -9,19 +9,19 @@ import {
 } from '@quorum-operator/common/contracts/token-file.ts';
 import type { PinReading, TokenReading } from './readings.ts';
 
-interface Seen {
+interface TokenObservation {
   readonly signer: HsmSigner;
   readonly token: TokenReading;
   readonly pin?: PinReading | undefined;
 }
 
 const declaredBy = (signer: HsmSigner): SerialChange[] => signer.spec.token.replacements ?? [];
-const fileOf = ({ token }: Seen) => (token.kind === 'made' ? token.file : undefined);
+const fileOf = ({ token }: TokenObservation) => (token.kind === 'made' ? token.file : undefined);
 
 /** Prefers the status, so that a Secret written from another device cannot change the known serials. */
-function knownSerials(seen: Seen): { account: string | undefined; service: string | undefined } {
-  const { status } = seen.signer;
-  const file = fileOf(seen);
+function knownSerials(observation: TokenObservation): { account: string | undefined; service: string | undefined } {
+  const { status } = observation.signer;
+  const file = fileOf(observation);
   return { account: status?.token?.serial ?? file?.serial, service: status?.service?.serial ?? file?.service.serial };
 }
 
@@ -33,11 +33,14 @@ export function predecessors(serial: string, changes: readonly SerialChange[]): 
 }
 
 /** Returns the serials that the token Job searches for. Undefined means the only token with the label. */
-export function wantedSerials(seen: Seen): { account: string | undefined; service: string | undefined } {
-  const { token } = seen.signer.spec;
-  const known = knownSerials(seen);
-  const changes = declaredBy(seen.signer);
-  const replaced = changes.length > 0 || accepted(seen) !== undefined;
+export function wantedSerials(observation: TokenObservation): {
+  account: string | undefined;
+  service: string | undefined;
+} {
+  const { token } = observation.signer.spec;
+  const known = knownSerials(observation);
+  const changes = declaredBy(observation.signer);
+  const replaced = changes.length > 0 || accepted(observation) !== undefined;
   const after = (serial: string | undefined) => (serial === undefined ? undefined : finalSerial(serial, changes));
   return {
     account: after(known.account ?? token.serial),
@@ -45,37 +48,37 @@ export function wantedSerials(seen: Seen): { account: string | undefined; servic
   };
 }
 
-function accepted(seen: Seen): ReplacementRecord | undefined {
-  return fileOf(seen)?.replacement ?? seen.signer.status?.replacement;
+function accepted(observation: TokenObservation): ReplacementRecord | undefined {
+  return fileOf(observation)?.replacement ?? observation.signer.status?.replacement;
 }
 
 /** Whether the Secret records the declared replacement. */
-export function replacementRecorded(seen: Seen): boolean {
-  const declared = declaredBy(seen.signer);
-  return declared.length > 0 && isDeepStrictEqual(fileOf(seen)?.replacement?.declared, declared);
+export function replacementRecorded(observation: TokenObservation): boolean {
+  const declared = declaredBy(observation.signer);
+  return declared.length > 0 && isDeepStrictEqual(fileOf(observation)?.replacement?.declared, declared);
 }
 
 /**
  * Whether the token Job must verify a replacement. It verifies again, with signatures, once the account PIN is
  * available.
  */
-export function replacementPending(seen: Seen): boolean {
-  if (declaredBy(seen.signer).length === 0) return false;
-  if (!replacementRecorded(seen)) return true;
-  const hasPin = seen.pin?.kind === 'present' && !seen.pin.missing.includes('account-pin');
-  return hasPin && accepted(seen)?.accountProof !== 'Signature';
+export function replacementPending(observation: TokenObservation): boolean {
+  if (declaredBy(observation.signer).length === 0) return false;
+  if (!replacementRecorded(observation)) return true;
+  const hasPin = observation.pin?.kind === 'present' && !observation.pin.missing.includes('account-pin');
+  return hasPin && accepted(observation)?.accountProof !== 'Signature';
 }
 
 /**
  * Validates the declared replacements.
  * @returns a message that names the invalid field, or undefined
  */
-export function replacementProblem(seen: Seen): string | undefined {
-  const changes = declaredBy(seen.signer);
-  if (changes.length === 0 || replacementRecorded(seen)) return undefined;
-  const { account, service } = knownSerials(seen);
+export function replacementProblem(observation: TokenObservation): string | undefined {
+  const changes = declaredBy(observation.signer);
+  if (changes.length === 0 || replacementRecorded(observation)) return undefined;
+  const { account, service } = knownSerials(observation);
   if (account === undefined || service === undefined) {
-    return `spec.token.replacements is set, but the signer has no addresses to compare. Restore Secret ${seen.signer.metadata.name}-token from your backup, or remove the field for a new signer.`;
+    return `spec.token.replacements is set, but the signer has no addresses to compare. Restore Secret ${observation.signer.metadata.name}-token from your backup, or remove the field for a new signer.`;
   }
   const ends = [account, service].map((serial) => finalSerial(serial, changes));
   const index = changes.findIndex(({ to }, at) => !ends.includes(finalSerial(to, changes.slice(at + 1))));
@@ -85,20 +88,20 @@ export function replacementProblem(seen: Seen): string | undefined {
 }
 
 /** Returns the keys that the replacement tokens must hold, or undefined if there is nothing to verify. */
-export function replacementConfig(seen: Seen): TokenConfig['replacement'] {
-  if (!replacementPending(seen) || replacementProblem(seen) !== undefined) return undefined;
-  const { spec, status } = seen.signer;
-  const file = fileOf(seen);
-  const declared = declaredBy(seen.signer);
-  const serial = wantedSerials(seen).account!;
-  const earlier = [...(accepted(seen)?.earlierSerials ?? []), ...predecessors(serial, declared)];
+export function replacementConfig(observation: TokenObservation): TokenConfig['replacement'] {
+  if (!replacementPending(observation) || replacementProblem(observation) !== undefined) return undefined;
+  const { spec, status } = observation.signer;
+  const file = fileOf(observation);
+  const declared = declaredBy(observation.signer);
+  const serial = wantedSerials(observation).account!;
+  const earlier = [...(accepted(observation)?.earlierSerials ?? []), ...predecessors(serial, declared)];
   const sealing = file?.service.sealing;
   const sealingKey = status?.service?.sealingKey ?? (sealing?.kind === 'made' ? sealing.publicKey : undefined);
   const inUse = (name: string) => spec.keys.some((key) => key.name === name && !key.retired);
   return {
     declared,
     earlierSerials: [...new Set(earlier)].filter((each) => each !== serial),
-    accounts: knownAccounts(seen).map((key) => ({ ...key, required: inUse(key.name) })),
+    accounts: knownAccounts(observation).map((key) => ({ ...key, required: inUse(key.name) })),
     serviceAddress: status?.service?.address ?? file!.service.keys[0]!.address,
     ...(sealingKey === undefined ? {} : { sealingKey }),
   };
@@ -107,9 +110,9 @@ export function replacementConfig(seen: Seen): TokenConfig['replacement'] {
 type KnownAccount = Omit<NonNullable<TokenConfig['replacement']>['accounts'][number], 'required'>;
 
 /** Merges the accounts from the status with those from the Secret, which also lists keys removed from the spec. */
-function knownAccounts(seen: Seen): KnownAccount[] {
-  const { spec, status } = seen.signer;
-  const recorded = (fileOf(seen)?.keys ?? []).map(({ absent: _, ...key }) => key);
+function knownAccounts(observation: TokenObservation): KnownAccount[] {
+  const { spec, status } = observation.signer;
+  const recorded = (fileOf(observation)?.keys ?? []).map(({ absent: _, ...key }) => key);
   const fromStatus = (status?.accounts ?? [])
     .filter(({ name, address }) => !recorded.some((key) => key.name === name && key.address === address))
     .map(({ name, address, publicKey, keyId, attributes, restored }) => ({

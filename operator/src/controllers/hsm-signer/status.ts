@@ -5,7 +5,7 @@ import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
 import { DATABASE } from '../../domain/gateway/signer.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
-import type { GivenCertificate } from '../../domain/pki/given.ts';
+import type { UserCertificate } from '../../domain/pki/given.ts';
 import { certificateStatuses } from '../../domain/pki/status.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { crashOf } from '../../domain/workload/crash.ts';
@@ -40,11 +40,11 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
   );
 }
 
-function dnsOf({ signer, doors }: SignerObservation): DnsCondition[] {
-  if (!doors) return [];
+function dnsOf({ signer, gateways }: SignerObservation): DnsCondition[] {
+  if (!gateways) return [];
   return dnsCondition(
     signer.status?.conditions,
-    doors.flatMap(({ dns }) => dns ?? []),
+    gateways.flatMap(({ dns }) => dns ?? []),
   );
 }
 
@@ -97,7 +97,7 @@ export function status(
   const previous = signer.status;
   const result = verdict(observation, findings, step);
   let conditions: Condition[] = previous?.conditions ?? [];
-  const policies = observation.doors && policyStatus(signer, observation.doors);
+  const policies = observation.gateways && policyStatus(signer, observation.gateways);
   const keyBackup = keyBackupCondition(signer, observation.token);
   if (keyBackup.length === 0 && observation.token.kind === 'made')
     conditions = removeCondition(conditions, KEYS_EXPORTABLE);
@@ -127,7 +127,7 @@ export function status(
 
 /** Builds the token fields of the status. A lost token keeps its accounts there, which is how the loss is detected. */
 export function tokenStatus(
-  { signer, token, doors = [] }: SignerObservation,
+  { signer, token, gateways = [] }: SignerObservation,
   findings: readonly Finding[],
 ): Pick<HsmSignerStatus, 'token' | 'accounts' | 'service' | 'replacement'> {
   const previous = signer.status;
@@ -143,7 +143,7 @@ export function tokenStatus(
   const wanted = keys.filter((key) => signer.spec.keys.some(({ name }) => name === key.name));
   return {
     token: { label, serial },
-    accounts: wanted.map((key) => withSigning(accountStatus(signer, key), signer, doors)),
+    accounts: wanted.map((key) => withSigning(accountStatus(signer, key), signer, gateways)),
     ...optional('service', serviceStatus(token.file)),
     ...optional('replacement', token.file.replacement ?? previous?.replacement),
   };
@@ -158,7 +158,7 @@ function certificateCondition(observation: SignerObservation, now: Date): Domain
   return [certificatesValid({ owner: signer, now, certificates, known, given, problem })];
 }
 
-function givenOf({ givenCertificate }: SignerObservation): GivenCertificate[] | undefined {
+function givenOf({ givenCertificate }: SignerObservation): UserCertificate[] | undefined {
   return givenCertificate && [givenCertificate];
 }
 

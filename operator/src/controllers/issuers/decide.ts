@@ -18,12 +18,14 @@ export function nextIssuers(read: readonly ReadIssuer[], stored: StoredIssuers):
     issuer: spec.issuer,
     audience,
     ...tokenRulesOf(spec),
-    jwks: result?.kind === 'ok' ? result.jwks : (of(stored.issuers, spec.issuer)?.jwks ?? { keys: [] }),
+    jwks: result?.kind === 'ok' ? result.jwks : (entryFor(stored.issuers, spec.issuer)?.jwks ?? { keys: [] }),
     ...(isFetched(spec) ? { fetched: true } : {}),
   }));
   const fetches = read
     .filter(({ spec }) => isFetched(spec))
-    .flatMap(({ spec: { issuer }, result }) => (result ? outcome(issuer, result) : (of(stored.fetches, issuer) ?? [])));
+    .flatMap(({ spec: { issuer }, result }) =>
+      result ? outcome(issuer, result) : (entryFor(stored.fetches, issuer) ?? []),
+    );
   return { issuers, fetches };
 }
 
@@ -41,7 +43,7 @@ function outcome(issuer: string, result: KeysResult): FetchOutcome {
 /** Returns one event for each new set of keys, new failure and recovery. */
 export function fetchEvents(before: StoredIssuers, after: StoredIssuers): EventNote[] {
   return after.fetches
-    .filter(({ issuer, message }) => of(before.fetches, issuer)?.message !== message)
+    .filter(({ issuer, message }) => entryFor(before.fetches, issuer)?.message !== message)
     .map(({ issuer, reason, message }) =>
       reason === issuerReasons.JwksFetched
         ? { type: 'Normal', reason, action: 'FetchKeys', message: `The keys of ${issuer} are now: ${message}.` }
@@ -54,6 +56,6 @@ export function fetchEvents(before: StoredIssuers, after: StoredIssuers): EventN
     );
 }
 
-function of<T extends { readonly issuer: string }>(list: readonly T[], issuer: string): T | undefined {
+function entryFor<T extends { readonly issuer: string }>(list: readonly T[], issuer: string): T | undefined {
   return list.find((entry) => entry.issuer === issuer);
 }

@@ -18,7 +18,7 @@ export class HostNotAllowedError extends FetchError {
 }
 
 /** Formats a URL for messages. Omits the query, which may hold a credential or change with each redirect. */
-export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 256);
+export const displayUrl = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 256);
 
 /**
  * @param allowedHosts `host` (port 443), `host:port`, or `*.domain` for all of its subdomains
@@ -30,7 +30,7 @@ export function allowedUrl(text: string, allowedHosts: readonly string[], base?:
   if (url === null) throw new FetchError('the issuer returned an invalid URL');
   if (url.protocol !== 'https:')
     throw new FetchError(`the URL must use https, not ${url.protocol.slice(0, 16).replace(/:$/, '')}`);
-  if (url.username || url.password) throw new FetchError(`the URL for ${shown(url)} must not contain credentials`);
+  if (url.username || url.password) throw new FetchError(`the URL for ${displayUrl(url)} must not contain credentials`);
   // URL.host is in lower case and has no default port.
   const isAllowed = allowedHosts
     .map((host) => host.toLowerCase().replace(/:443$/, ''))

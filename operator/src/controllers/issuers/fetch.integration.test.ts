@@ -3,16 +3,16 @@ import { once } from 'node:events';
 import { createServer as createProxy, type RequestListener, type Server } from 'node:http';
 import { createServer } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { jwks } from '../../../test/quorum-node/testing.ts';
 import { HostNotAllowedError } from './documents.ts';
 import { fetchOverHttps, type HttpsOptions } from './fetch.ts';
 
 const now = new Date();
-const authority = await createAuthority({ commonName: 'issuer', now, days: 1 });
+const ca = await createCa({ commonName: 'issuer', now, days: 1 });
 const { certificatePem: cert, keyPem: key } = await issueCertificate({
-  authority,
+  ca,
   now,
   days: 1,
   commonName: 'issuer',
@@ -23,7 +23,7 @@ const { certificatePem: cert, keyPem: key } = await issueCertificate({
 });
 const servers: Server[] = [];
 let routes: Record<string, RequestListener> = {};
-let seen: string[] = [];
+let requested: string[] = [];
 
 async function listen(server: Server): Promise<string> {
   servers.push(server);
@@ -40,7 +40,7 @@ const redirect =
   (_, response) =>
     response.writeHead(302, { location }).end();
 const serve: RequestListener = (request, response) => {
-  seen.push(`${request.headers.host}${request.url}`);
+  requested.push(`${request.headers.host}${request.url}`);
   if (routes[request.url!]) routes[request.url!]!(request, response);
   else response.writeHead(404).end('a private error page');
 };
@@ -50,11 +50,11 @@ const issuer = `https://${host}`;
 const DISCOVERY = '/.well-known/openid-configuration';
 
 const fetch = (jwksUri?: string, options: Partial<HttpsOptions> = {}) =>
-  fetchOverHttps({ issuer, jwksUri }, { allowedHosts: [host], ca: authority.certificatePem, ...options });
+  fetchOverHttps({ issuer, jwksUri }, { allowedHosts: [host], ca: ca.certificatePem, ...options });
 
 beforeEach(() => {
   routes = { [DISCOVERY]: json({ issuer, jwks_uri: `${issuer}/keys` }), '/keys': json(jwks) };
-  seen = [];
+  requested = [];
   vi.stubEnv('no_proxy', '*');
 });
 afterEach(() => vi.unstubAllEnvs());
@@ -90,7 +90,7 @@ test.each<[string, () => Promise<unknown>]>([
   ],
 ])('sends nothing to a host that is not allowed when %s names it', async (_, attempt) => {
   await expect(attempt()).rejects.toThrow(HostNotAllowedError);
-  expect(seen.filter((url) => url.startsWith(`${otherHost}/`))).toEqual([]);
+  expect(requested.filter((url) => url.startsWith(`${otherHost}/`))).toEqual([]);
 });
 
 test.each<[string, RequestListener | undefined, string]>([
@@ -120,7 +120,7 @@ test.each<[string, RequestListener]>([
 
 test('refuses a private CA that is not configured', async () => {
   await expect(fetch(undefined, { ca: undefined })).rejects.toThrow('set caConfigMapRef');
-  expect(seen).toEqual([]);
+  expect(requested).toEqual([]);
 });
 
 test('tunnels through HTTPS_PROXY, still verifies the issuer, and reports a refusal of the proxy', async () => {

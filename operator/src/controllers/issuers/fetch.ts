@@ -3,11 +3,11 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
-import { allowedUrl, discoveryUrl, FetchError, jwksUriOf, shown, signatureKeysOf } from './documents.ts';
+import { allowedUrl, discoveryUrl, displayUrl, FetchError, jwksUriOf, signatureKeysOf } from './documents.ts';
 
 /** Total timeout of one fetch, including discovery and redirects. */
 const TIMEOUT_MS = 10_000;
-const MAX_ANSWER_BYTES = 256 * 1024;
+const MAX_RESPONSE_BYTES = 256 * 1024;
 const MAX_REDIRECTS = 3;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 
@@ -49,7 +49,7 @@ export async function fetchOverHttps(
   { allowedHosts, ca, timeoutMs = TIMEOUT_MS }: HttpsOptions,
 ): Promise<Jwks> {
   const tls = { ca, timeout: timeoutMs };
-  const dispatcher = new EnvHttpProxyAgent({ connect: tls, requestTls: tls, maxResponseSize: MAX_ANSWER_BYTES });
+  const dispatcher = new EnvHttpProxyAgent({ connect: tls, requestTls: tls, maxResponseSize: MAX_RESPONSE_BYTES });
   const signal = AbortSignal.timeout(timeoutMs);
   // A request that is still connecting ignores its abort signal.
   signal.addEventListener('abort', () => void dispatcher.destroy().catch(() => undefined));
@@ -71,19 +71,19 @@ async function getJson(
   let url = allowedUrl(first, allowedHosts);
   try {
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
-      const answer = await request(url, { dispatcher, signal, headers });
-      if (answer.statusCode === 200) return await answer.body.json();
-      await answer.body.dump();
-      const { location } = answer.headers;
-      if (!REDIRECTS.has(answer.statusCode) || typeof location !== 'string') {
-        throw new FetchError(`${shown(url)} returned HTTP status ${answer.statusCode}`);
+      const response = await request(url, { dispatcher, signal, headers });
+      if (response.statusCode === 200) return await response.body.json();
+      await response.body.dump();
+      const { location } = response.headers;
+      if (!REDIRECTS.has(response.statusCode) || typeof location !== 'string') {
+        throw new FetchError(`${displayUrl(url)} returned HTTP status ${response.statusCode}`);
       }
       url = allowedUrl(location, allowedHosts, url);
     }
-    throw new FetchError(`${shown(new URL(first))} redirects more than ${MAX_REDIRECTS} times`);
+    throw new FetchError(`${displayUrl(new URL(first))} redirects more than ${MAX_REDIRECTS} times`);
   } catch (error) {
     if (error instanceof FetchError) throw error;
-    throw new FetchError(`${shown(url)} ${explain(error, signal.aborted)}`, { cause: error });
+    throw new FetchError(`${displayUrl(url)} ${explain(error, signal.aborted)}`, { cause: error });
   }
 }
 
@@ -94,7 +94,7 @@ function explain(error: unknown, timedOut: boolean): string {
     return "did not respond in time. Check the operator's NetworkPolicy and proxy settings";
   }
   if (error instanceof SyntaxError) return 'did not return JSON';
-  if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `returned more than ${MAX_ANSWER_BYTES / 1024} KiB`;
+  if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `returned more than ${MAX_RESPONSE_BYTES / 1024} KiB`;
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
     return `has a certificate that cannot be verified (${code}). For a private CA, set caConfigMapRef`;
   }

@@ -8,7 +8,7 @@ import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { issuersMount } from '../../domain/gateway/volumes.ts';
-import { DoorError } from '../../domain/gateway-client/errors.ts';
+import { GatewayError } from '../../domain/gateway-client/errors.ts';
 
 const ISSUERS_ANNOTATION = `${GROUP}/issuers`;
 /**
@@ -27,13 +27,13 @@ export interface Gateway {
  * Queries each gateway's issuers. Skips pods without an IP address, and pods of release 0.1.0, which do not mount the
  * Secret.
  */
-export function askGateways(
-  { informers, doors }: Pick<ControllerDeps, 'informers' | 'doors'>,
+export function queryGateways(
+  { informers, gateways }: Pick<ControllerDeps, 'informers' | 'gateways'>,
   { metadata: { name, namespace } }: KubeObject,
   component: string,
 ): Promise<Gateway[]> {
-  const authority = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
-  const target = { servername: `${name}.${namespace}.svc`, caBundle: authority?.data?.['ca.crt'] ?? '' };
+  const caConfigMap = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
+  const target = { servername: `${name}.${namespace}.svc`, caBundle: caConfigMap?.data?.['ca.crt'] ?? '' };
   const pods = informers.pods
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
@@ -43,9 +43,9 @@ export function askGateways(
   return Promise.all(
     pods.map(async (pod) => {
       try {
-        return { pod, status: await doors.issuers({ ...target, address: pod.status!.podIP! }) };
+        return { pod, status: await gateways.issuers({ ...target, address: pod.status!.podIP! }) };
       } catch (error) {
-        if (!(error instanceof DoorError)) throw error;
+        if (!(error instanceof GatewayError)) throw error;
         return { pod, status: undefined };
       }
     }),

@@ -114,11 +114,11 @@ describe('a key source', () => {
 
   test('does not block its caller or start a second read while a read hangs', async () => {
     const sources = new KeySources(() => 0, 1);
-    const answer = Promise.withResolvers<Jwks>();
-    const read = vi.fn(() => answer.promise);
+    const response = Promise.withResolvers<Jwks>();
+    const read = vi.fn(() => response.promise);
     expect(await sources.get('one', 0, read)).toBeUndefined();
     expect(await sources.get('one', 0, read)).toBeUndefined();
-    answer.resolve(set('a'));
+    response.resolve(set('a'));
     expect(await sources.get('one', 0, read)).toEqual({ kind: 'ok', jwks: set('a') });
     expect(read).toHaveBeenCalledOnce();
   });

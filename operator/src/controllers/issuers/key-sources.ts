@@ -13,7 +13,7 @@ export const READ_EVERY_MS = { fetched: 60_000, failed: 15_000, supplied: 1_500,
 const FORGET_MS = 30_000;
 
 interface Source {
-  askedAt: number;
+  requestedAt: number;
   last?: { readonly result: KeysResult; readonly at: number };
   reading?: Promise<void> | undefined;
 }
@@ -21,27 +21,28 @@ interface Source {
 export class KeySources {
   readonly #sources = new Map<string, Source>();
   readonly #now: () => number;
-  readonly #patienceMs: number;
+  readonly #maxWaitMs: number;
 
   /** @param maxWaitMs how long a caller waits for a read, which then continues in the background */
-  constructor(now: () => number = () => performance.now(), patienceMs = 1_000) {
+  constructor(now: () => number = () => performance.now(), maxWaitMs = 1_000) {
     this.#now = now;
-    this.#patienceMs = patienceMs;
+    this.#maxWaitMs = maxWaitMs;
   }
 
   /** @returns the latest result, after a new read if one is due. Undefined until the first read finishes. */
   async get(id: string, everyMs: number, read: () => Promise<Jwks>): Promise<KeysResult | undefined> {
     const now = this.#now();
-    for (const [other, { askedAt }] of this.#sources) if (now - askedAt > FORGET_MS) this.#sources.delete(other);
-    const source = this.#sources.get(id) ?? { askedAt: now };
-    source.askedAt = now;
+    for (const [other, { requestedAt }] of this.#sources)
+      if (now - requestedAt > FORGET_MS) this.#sources.delete(other);
+    const source = this.#sources.get(id) ?? { requestedAt: now };
+    source.requestedAt = now;
     this.#sources.set(id, source);
     const { last } = source;
     const dueMs = last?.result.kind === 'failed' ? Math.min(everyMs, READ_EVERY_MS.failed) : everyMs;
     if (!source.reading && (!last || now - last.at >= dueMs)) {
       source.reading = this.#read(source, read);
     }
-    if (source.reading) await Promise.race([source.reading, sleep(this.#patienceMs, undefined, { ref: false })]);
+    if (source.reading) await Promise.race([source.reading, sleep(this.#maxWaitMs, undefined, { ref: false })]);
     return source.last?.result;
   }
 

@@ -11,22 +11,22 @@ import { ISSUERS_KEY, issuersSecret, storedIssuers } from '../../domain/gateway/
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { followNamespace } from '../../domain/workload/follow.ts';
-import { type ChildOf, childLabels } from '../../domain/workload/labels.ts';
+import { type ChildIdentity, childLabels } from '../../domain/workload/labels.ts';
 import { membershipFinding } from '../../domain/workload/membership.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { fetchEvents, nextIssuers } from './decide.ts';
 import { fetchKeys } from './fetch.ts';
-import { askGateways, refreshMount } from './gateways.ts';
+import { queryGateways, refreshMount } from './gateways.ts';
 import { KeySources, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
 
 /**
  * Requeue delays, in seconds. Fetched issuers use `soon`, because a gateway may hold a request until the operator polls
  * it.
  */
-const AGAIN = { soon: 2, later: 10 } as const;
+const REQUEUE_SECONDS = { soon: 2, later: 10 } as const;
 
 /** A resource that has gateway pods. */
-export interface GatewayOwner extends Pick<ChildOf, 'program' | 'component'> {
+export interface GatewayOwner extends Pick<ChildIdentity, 'program' | 'component'> {
   readonly resource: QuorumNode | HsmSigner;
   readonly issuers: readonly DeclaredIssuer[];
 }
@@ -53,9 +53,9 @@ export class IssuersReconciler {
     const { name, namespace = '' } = resource.metadata;
     const isMember = !membershipFinding(resource, informers.consortiums.get({ name: consortiumRef.name }));
     if (!isMember || !(await followNamespace(this.#deps, namespace)))
-      return { kind: 'requeue', afterSeconds: AGAIN.soon };
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.soon };
 
-    const gateways = await askGateways(this.#deps, resource, component);
+    const gateways = await queryGateways(this.#deps, resource, component);
     const wanted = new Set(gateways.flatMap(({ status }) => status?.wanted ?? []));
     const read = await Promise.all(
       issuers.map(async (declared) => ({
@@ -72,14 +72,14 @@ export class IssuersReconciler {
     if (changed) for (const note of fetchEvents(stored, next)) events.event(resource, note);
 
     const version = issuersVersion(secretText(secret, ISSUERS_KEY)!);
-    const behind = gateways.filter(({ status }) => status && status.version !== version);
-    await Promise.all(behind.map(({ pod }) => refreshMount(this.#deps, pod, version, log)));
-    if (behind.length > 0 || read.some(({ spec, result }) => isFetched(spec) || result?.kind !== 'ok')) {
-      return { kind: 'requeue', afterSeconds: AGAIN.soon };
+    const outdated = gateways.filter(({ status }) => status && status.version !== version);
+    await Promise.all(outdated.map(({ pod }) => refreshMount(this.#deps, pod, version, log)));
+    if (outdated.length > 0 || read.some(({ spec, result }) => isFetched(spec) || result?.kind !== 'ok')) {
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.soon };
     }
     // Users' ConfigMaps are not watched.
     const polls = issuers.some(({ spec }) => spec.jwksConfigMapRef) || gateways.some(({ status }) => !status);
-    return polls ? { kind: 'requeue', afterSeconds: AGAIN.later } : { kind: 'done' };
+    return polls ? { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.later } : { kind: 'done' };
   }
 
   /** @param wanted whether a gateway has seen a token with an unknown key of this issuer */

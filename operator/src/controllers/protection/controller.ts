@@ -45,7 +45,7 @@ export function protectionController(deps: MarkDeps): Controller {
       informer: deps.informers.of(type),
       keys: ({ metadata }: KubeObject) => [{ name: metadata.namespace! }],
     })),
-    restMs: 1_000,
+    debounceMs: 1_000,
     log: deps.log,
     reconcile: async ({ name }, { log }): Promise<Outcome> => {
       const metadata = deps.informers.namespaces.get({ name })?.metadata;

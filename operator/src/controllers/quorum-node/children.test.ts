@@ -13,10 +13,10 @@ import type { NodeObservation } from './observation.ts';
 async function written(
   madeFrom: number,
   live: { uid?: string; generation: number },
-  seen: NodeObservation = observe(),
+  observation: NodeObservation = observe(),
 ): Promise<BuiltIn[]> {
   const manifests: BuiltIn[] = [];
-  const { uid } = seen.node.metadata;
+  const { uid } = observation.node.metadata;
   const note = async (_: unknown, manifest: BuiltIn) => {
     manifests.push(manifest);
     return { object: manifest, changed: true };
@@ -26,9 +26,9 @@ async function written(
     client: { get: async () => ({ metadata: { uid, ...live } }) },
     informers: { of: () => ({ get: () => undefined }) },
   } as unknown as ControllerDeps;
-  const there = statefulSet('one');
-  there.metadata.annotations = { [GENERATION_ANNOTATION]: String(madeFrom) };
-  await applyWorkload(deps, { ...seen, statefulSet: there });
+  const existing = statefulSet('one');
+  existing.metadata.annotations = { [GENERATION_ANNOTATION]: String(madeFrom) };
+  await applyWorkload(deps, { ...observation, statefulSet: existing });
   return manifests;
 }
 

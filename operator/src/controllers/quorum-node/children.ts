@@ -17,15 +17,15 @@ import { peerService } from '../../domain/consensus/peer-service.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
-import { doorConfigSecret } from '../../domain/gateway/config.ts';
+import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { peersConfigMap } from '../../domain/gateway/peers.ts';
-import { type IssuingAuthority, issuingAuthority } from '../../domain/pki/authority.ts';
-import { AuthorityMissingError, type EnsuredCertificate, ensureCertificate } from '../../domain/pki/certificate.ts';
-import { isSame, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
-import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { type IssuingCa, issuingCa } from '../../domain/pki/authority.ts';
+import { CaMissingError, type EnsuredCertificate, ensureCertificate } from '../../domain/pki/certificate.ts';
+import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
+import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { growVolume } from '../../domain/workload/grow-volume.ts';
 import { stableJson } from '../../domain/workload/hash.ts';
-import { doorNames, frameLabels, type NodeFrame } from '../../domain/workload/node-frame.ts';
+import { frameLabels, gatewayNames, type NodeFrame } from '../../domain/workload/node-frame.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-settings.ts';
 import { databaseClaim } from './build/database-claim.ts';
@@ -33,12 +33,12 @@ import { disruptionBudget } from './build/disruption-budget.ts';
 import { externalPeerService } from './build/external-service.ts';
 import { HOLD_FILE } from './build/geth-containers.ts';
 import { nodeNetworkPolicy } from './build/network-policy.ts';
-import { doorService } from './build/service.ts';
+import { gatewayService } from './build/service.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
 import { exposedByService } from './exposure.ts';
 import { isDeclaredValidator, type KeptTemplate, type NodeObservation, podSettingsOf } from './observation.ts';
-import { accessOf, doorPlanOf, embeddedDatabaseClaim, frameOf, podPlanOf } from './plan.ts';
-import { certificateSecretOf, managersInUse, managersMade } from './transaction-manager.ts';
+import { accessOf, embeddedDatabaseClaim, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { certificateSecretOf, deployedTesseras, tesserasInUse } from './transaction-manager.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
@@ -49,12 +49,12 @@ function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, man
 }
 
 /** Applies the Services, NetworkPolicy and PodDisruptionBudget, which a node gets even while it cannot start. */
-export async function applyGround(deps: ChildDeps, observation: NodeObservation): Promise<void> {
+export async function applyBaseResources(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const frame = frameOf(observation);
   const { name, namespace, consortium, organization } = frame;
   await Promise.all([
     apply(deps, SERVICES, peerService({ node: name, namespace, consortium, organization })),
-    apply(deps, SERVICES, doorService(frame)),
+    apply(deps, SERVICES, gatewayService(frame)),
     apply(deps, NETWORKPOLICIES, nodeNetworkPolicy(frame, accessOf(observation))),
     apply(deps, PODDISRUPTIONBUDGETS, disruptionBudget(frame, observation.evictable)),
     applyExternalService(deps, observation),
@@ -123,28 +123,28 @@ export async function ensureCertificates(
     labels: frameLabels(frame),
     owner: frame.owner,
   };
-  const door = ensureCertificate(deps, {
+  const gateway = ensureCertificate(deps, {
     ...common,
     secretName: objectNames.tls(name),
-    dnsNames: doorNames(frame, deps.config.clusterDomain),
+    dnsNames: gatewayNames(frame, deps.config.clusterDomain),
     usages: ['server', 'client'],
   });
-  const made = managersMade(observation);
-  const managers = keepsTemplate && made.length > 0 ? made : managersInUse(observation);
-  const shown = managers.map(async (manager) => {
-    const authority = await nodesAuthority(deps, observation, manager);
-    return authority
+  const deployed = deployedTesseras(observation);
+  const tesseras = keepsTemplate && deployed.length > 0 ? deployed : tesserasInUse(observation);
+  const clientCertificates = tesseras.map(async (tessera) => {
+    const ca = await tesseraClientCa(deps, observation, tessera);
+    return ca
       ? ensureCertificate(deps, {
           ...common,
-          authority,
-          secretName: certificateSecretOf(manager, observation),
+          ca,
+          secretName: certificateSecretOf(tessera, observation),
           usages: ['client'],
           // Long-lived, because geth reads it only at startup and each renewal restarts the node.
           days: 365,
         })
       : [];
   });
-  return (await Promise.all([door, ...shown])).flat();
+  return (await Promise.all([gateway, ...clientCertificates])).flat();
 }
 
 /**
@@ -152,17 +152,17 @@ export async function ensureCertificates(
  * Tessera's server certificate.
  * @returns undefined if a previous Tessera was deleted along with this CA, in which case the pod keeps its certificate
  */
-async function nodesAuthority(
+async function tesseraClientCa(
   deps: ChildDeps,
-  { authorities, node }: NodeObservation,
-  manager: TransactionManager,
-): Promise<IssuingAuthority | undefined> {
-  const key = { namespace: manager.namespace, name: nodesAuthorityName(manager.name) };
-  const authority = issuingAuthority(deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key)));
-  if (authority) return { ...authority, bundle: authorities.organization };
-  if (!isSame(manager, managerOf(node))) return undefined;
-  throw new AuthorityMissingError(
-    `Waiting for TesseraNode ${manager.name} to create Secret ${key.namespace}/${key.name}, the CA for its nodes' client certificates.`,
+  { cas, node }: NodeObservation,
+  tessera: TesseraRef,
+): Promise<IssuingCa | undefined> {
+  const key = { namespace: tessera.namespace, name: nodesCaName(tessera.name) };
+  const ca = issuingCa(deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key)));
+  if (ca) return { ...ca, bundle: cas.organization };
+  if (!isSameTessera(tessera, tesseraOf(node))) return undefined;
+  throw new CaMissingError(
+    `Waiting for TesseraNode ${tessera.name} to create Secret ${key.namespace}/${key.name}, the CA for its nodes' client certificates.`,
   );
 }
 
@@ -174,7 +174,7 @@ export async function removeOldCertificates(
   observation: NodeObservation,
 ): Promise<void> {
   const { name, namespace, uid: owner } = observation.node.metadata;
-  const used = managersInUse(observation).map((manager) => certificateSecretOf(manager, observation));
+  const used = tesserasInUse(observation).map((tessera) => certificateSecretOf(tessera, observation));
   const old = deps.informers
     .of(SECRETS)
     .list(namespace)
@@ -206,7 +206,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
     frameOf(observation),
     directory,
     identity.publicKey,
-    observation.doors,
+    observation.gateways,
     tesseraFiles(observation),
   );
   const { name, namespace } = lists.metadata;
@@ -222,7 +222,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
   const frame = frameOf(observation);
   const { statefulSet } = observation;
   if (statefulSet && (await isOfLaterSpec(deps, statefulSet, frame.owner))) return statefulSet;
-  const config = doorConfigSecret(frame, doorPlanOf(observation));
+  const config = gatewayConfigSecret(frame, gatewayPlanOf(observation));
   const { name, namespace } = config.metadata;
   // The Secret is immutable and named by its content, so an existing one is already correct.
   await deps.applier.createOnly(

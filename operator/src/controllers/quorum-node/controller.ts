@@ -24,7 +24,7 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
-import { onCordonedMachine } from '../../domain/rollout/machines.ts';
+import { onCordonedKubeNode } from '../../domain/rollout/machines.ts';
 import { BY_CONSORTIUM, nodesOf } from '../../domain/rollout/others.ts';
 import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
@@ -87,7 +87,7 @@ function watches(deps: ControllerDeps): Watch[] {
     {
       // A cordoned Kubernetes node is about to be drained.
       informer: deps.informers.of(NODES),
-      keys: onCordonedMachine(deps.informers, instanceKeys),
+      keys: onCordonedKubeNode(deps.informers, instanceKeys),
     },
     {
       informer: deps.informers.of(HSMSIGNERS),

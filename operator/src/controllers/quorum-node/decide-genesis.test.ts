@@ -1,7 +1,7 @@
 import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { expect, it } from 'vitest';
 import { demoConsortium, observe, observeServing, statefulSet } from '../../../test/quorum-node/testing.ts';
-import { confirms } from '../../domain/consensus/genesis-use.ts';
+import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import { decide, requestedGenesis } from './decide.ts';
 import { verdict } from './status.ts';
 
@@ -19,7 +19,7 @@ it.each([
   ['has a block 0 hash but no inUse', { hash: '0x01' }, true],
   ['has been replaced', { inUse: true, sha256: 'other' }, false],
 ])('an import that %s (%j) is confirmed: %s', (_, record, confirmed) => {
-  expect(confirms(imported(record), genesis.sha256)).toBe(confirmed);
+  expect(isGenesisConfirmed(imported(record), genesis.sha256)).toBe(confirmed);
 });
 
 it('a node requests the genesis and waits for confirmation only before its first start', () => {

@@ -15,7 +15,7 @@ export const genesisExists: Policy = ({ consortium, genesis }) =>
       );
 
 /** Blocks the first start on a genesis that geth cannot run, because starting would make the genesis final. */
-export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet }) => {
+export const genesisRunnable: Policy = ({ node, consortium, genesis, statefulSet }) => {
   if (!consortium || statefulSet) return undefined;
   const fatal = consortium.status?.genesis?.verdicts?.filter(({ verdict }) => verdict === 'Fatal') ?? [];
   if (fatal.length > 0 && isProvisional(consortium)) {
@@ -34,7 +34,7 @@ export const genesisRunsHere: Policy = ({ node, consortium, genesis, statefulSet
 /**
  * Blocks the first start until adopted data is validated, because `geth init` would silently overwrite its settings.
  */
-export const dataFits: Policy = (observation) => {
+export const adoptedDataValid: Policy = (observation) => {
   const { node, genesis, adoption } = observation;
   if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;
   if (adoption?.kind === 'refused') return stalled(reasons.DataRefused, adoption.message, 'start');

@@ -100,14 +100,8 @@ const cases: Case[] = [
     'ImageMissing',
     ['DEFAULT_QUORUM_IMAGE'],
   ],
-  ['a missing organization CA', { authorities: {} }, 'waiting', 'OrganizationNotPrepared', ['organization-ca']],
-  [
-    'a missing operator CA',
-    { authorities: { organization: 'PEM' } },
-    'waiting',
-    'OrganizationNotPrepared',
-    ['operator-ca'],
-  ],
+  ['a missing organization CA', { cas: {} }, 'waiting', 'OrganizationNotPrepared', ['organization-ca']],
+  ['a missing operator CA', { cas: { organization: 'PEM' } }, 'waiting', 'OrganizationNotPrepared', ['operator-ca']],
   [
     'a key that is not created yet',
     { identity: undefined },
@@ -158,7 +152,7 @@ const cases: Case[] = [
     {
       node: quorumNode({ signerRef: { name: 'pen' } }),
       signer: hsmSigner({ database: { embedded: {} } }),
-      signerKeeper: 'alpha-member',
+      signerDatabaseNode: 'alpha-member',
     },
     'stalled',
     'SignerMismatch',
@@ -249,16 +243,16 @@ describe('the checks of a node', () => {
     expect(finding).toMatchObject({ reason: 'ExposurePending', blocks: 'template' });
   });
 
-  it.each(cases)('report %s', (_, change, kind, reason, words) => {
+  it.each(cases)('report %s', (_, change, kind, reason, fragments) => {
     const finding = headline(decide(observe(change)));
     expect(finding).toMatchObject({ kind, reason });
-    for (const word of words) expect(finding!.message).toContain(word);
+    for (const fragment of fragments) expect(finding!.message).toContain(fragment);
   });
 
   describe('a running member', () => {
     const node = member({ tesseraRef: { name: 'box' } });
-    const running = (manager: string) => {
-      const args = ['--ptm.url', `https://${manager}.demo-alpha.svc:9101`];
+    const running = (tesseraName: string) => {
+      const args = ['--ptm.url', `https://${tesseraName}.demo-alpha.svc:9101`];
       return partial<StatefulSet>({
         ...statefulSet('one'),
         spec: { template: { spec: { containers: [{ name: 'geth', args }] } } },
@@ -281,13 +275,13 @@ describe('the checks of a node', () => {
       const tessera = tesseraNode(false);
       tessera.spec.keys = [{ name: 'sealed', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
       const reasonsWith = (signer: string | undefined) => {
-        const there = running('old-box');
-        const template = { metadata: { labels: { [labels.signer]: signer! } }, ...there.spec.template };
+        const existing = running('old-box');
+        const template = { metadata: { labels: { [labels.signer]: signer! } }, ...existing.spec.template };
         const observation = {
           node: signs,
           signer: hsmSigner(),
           tessera,
-          statefulSet: { ...there, spec: { ...there.spec, template } },
+          statefulSet: { ...existing, spec: { ...existing.spec, template } },
         };
         return decide(observe(observation)).map(({ reason }) => reason);
       };

@@ -3,18 +3,18 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { issuerFinding } from '../../domain/gateway/issuer-status.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
-import { isSame, managerOf } from '../../domain/tessera/node-link.ts';
+import { isSameTessera, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { servesReads } from '../../domain/tessera/serves-reads.ts';
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import { isTrue } from '../../runtime/conditions.ts';
-import { dataFits, genesisExists, genesisFinal, genesisRunsHere } from './decide-genesis.ts';
+import { adoptedDataValid, genesisExists, genesisFinal, genesisRunnable } from './decide-genesis.ts';
 import { externalEndpoint } from './exposure.ts';
 import { type Finding, type Policy, stalled, waiting } from './finding.ts';
 import { gethImage, isDeclaredValidator, type NodeObservation } from './observation.ts';
-import { managerIn } from './transaction-manager.ts';
+import { tesseraIn } from './transaction-manager.ts';
 
 export type { Finding, Policy };
-export { dataFits, genesisExists };
+export { adoptedDataValid, genesisExists };
 
 /** Checks that the Consortium, organization, namespace and environment agree. */
 export const membershipHolds: Policy = ({ node, consortium }) => {
@@ -68,9 +68,9 @@ export const reachableFromOutside: Policy = (observation) => {
   return endpoint.kind === 'invalid' ? stalled(reasons.ExposureInvalid, endpoint.message, 'template') : undefined;
 };
 
-export const authoritiesExist: Policy = ({ node, consortium, authorities }) => {
-  if (!consortium || (authorities.organization && authorities.operator)) return undefined;
-  const missing = authorities.organization ? 'operator-ca' : 'organization-ca';
+export const casExist: Policy = ({ node, consortium, cas }) => {
+  if (!consortium || (cas.organization && cas.operator)) return undefined;
+  const missing = cas.organization ? 'operator-ca' : 'organization-ca';
   return waiting(
     reasons.OrganizationNotPrepared,
     `ConfigMap ${missing} does not exist in namespace ${node.metadata.namespace} yet. Waiting for the Consortium controller to create it.`,
@@ -87,9 +87,9 @@ export const keyValid: Policy = ({ node, keyProblem }) =>
  * Reports a missing or swapped key. Skipped until the namespace is prepared, because the key cannot be read before
  * that.
  */
-export const keyNotLost: Policy = ({ node, consortium, authorities, identity }) => {
+export const keyNotLost: Policy = ({ node, consortium, cas, identity }) => {
   const known = node.status?.address;
-  if (!consortium || !authorities.organization || !known || identity?.address === known) return undefined;
+  if (!consortium || !cas.organization || !known || identity?.address === known) return undefined;
   const found = identity ? `holds a different key, for address ${identity.address}` : 'is missing';
   return stalled(
     reasons.KeyLost,
@@ -124,7 +124,7 @@ export const directoryLists: Policy = ({ node, consortium, directory, identity }
   );
 };
 
-export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper }) => {
+export const signerUsable: Policy = ({ node, consortium, signer, signerDatabaseNode }) => {
   const name = node.spec.signerRef?.name;
   if (!consortium || !name) return undefined;
   if (!signer) {
@@ -142,10 +142,10 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper })
   }
   // The signer runs in its own pods, so the node does not depend on it.
   if (signer.spec.placement === 'Deployment') return undefined;
-  if (signer.spec.database.embedded && signerKeeper !== undefined && signerKeeper !== node.metadata.name) {
+  if (signer.spec.database.embedded && signerDatabaseNode !== undefined && signerDatabaseNode !== node.metadata.name) {
     return stalled(
       reasons.SignerMismatch,
-      `HsmSigner ${name} has an embedded database on the volume of QuorumNode ${signerKeeper}. A second node would assign nonces for the same accounts independently. Set database.provision or database.postgres in the HsmSigner so that both nodes share one database.`,
+      `HsmSigner ${name} has an embedded database on the volume of QuorumNode ${signerDatabaseNode}. A second node would assign nonces for the same accounts independently. Set database.provision or database.postgres in the HsmSigner so that both nodes share one database.`,
       'template',
     );
   }
@@ -158,10 +158,12 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerKeeper })
 export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, statefulSet }) => {
   if (!consortium || !node.spec.tesseraRef) return undefined;
   const { name, namespace = node.metadata.namespace } = node.spec.tesseraRef;
-  const segment = tesseraNamespaceOf(consortium, organizationOf(node, consortium));
-  if (namespace !== node.metadata.namespace && namespace !== segment) {
+  const tesseraNamespace = tesseraNamespaceOf(consortium, organizationOf(node, consortium));
+  if (namespace !== node.metadata.namespace && namespace !== tesseraNamespace) {
     const instead =
-      segment === undefined ? '. The organization has no separate Tessera namespace' : `, or set it to ${segment}`;
+      tesseraNamespace === undefined
+        ? '. The organization has no separate Tessera namespace'
+        : `, or set it to ${tesseraNamespace}`;
     return stalled(
       reasons.TesseraMismatch,
       `spec.tesseraRef.namespace is ${namespace}, but a node can only use its own organization's Tessera. Remove the field${instead}.`,
@@ -192,7 +194,7 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
   if (servesReads(tessera)) return undefined;
   if (statefulSet) {
     // A temporary outage of the Tessera that the node already uses must not block template changes.
-    if (isSame(managerIn(template, { node, consortium }), managerOf(node))) return undefined;
+    if (isSameTessera(tesseraIn(template, { node, consortium }), tesseraOf(node))) return undefined;
     return waiting(
       reasons.TesseraNotReady,
       `TesseraNode ${name} is not Ready. The node switches to it once it is Ready.`,
@@ -216,13 +218,13 @@ const policies: readonly Policy[] = [
   archivesAsValidator,
   tracesAsMemberOnly,
   imageKnown,
-  authoritiesExist,
+  casExist,
   keyValid,
   keyNotLost,
   keyExists,
   genesisExists,
-  genesisRunsHere,
-  dataFits,
+  genesisRunnable,
+  adoptedDataValid,
   directoryLists,
   reachableFromOutside,
   signerUsable,
@@ -244,13 +246,13 @@ export function decide(observation: NodeObservation): Finding[] {
 export function requestedGenesis(observation: NodeObservation): string | undefined {
   const { node, consortium, genesis } = observation;
   const conditions = consortium?.status?.conditions;
-  const asks =
+  const requests =
     consortium &&
     isProvisional(consortium) &&
     isTrue(conditions, 'GenesisReady') &&
     genesis?.sha256 === consortium.status?.genesis?.sha256 &&
     decide(observation).every(({ reason }) => reason === reasons.GenesisNotReady || reason === reasons.TesseraNotReady);
-  return asks ? genesis?.sha256 : node.status?.requestedGenesis;
+  return requests ? genesis?.sha256 : node.status?.requestedGenesis;
 }
 
 /** Picks the finding to report: the first stalled one, or else the first. */

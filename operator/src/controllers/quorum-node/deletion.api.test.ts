@@ -29,8 +29,8 @@ const validator = (spec: object = {}) => testMember(consortium, 'QuorumNode', NA
 const live = () => client.get(QUORUMNODES, key);
 const gone = () => eventually(async () => (await live()) === undefined, 'the QuorumNode is gone');
 const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` });
-const annotate = (word: string) =>
-  client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': word } } });
+const annotate = (value: string) =>
+  client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': value } } });
 
 /** Waits until the node has its finalizer and address. */
 const guarded = () =>
@@ -40,7 +40,7 @@ const guarded = () =>
   }, 'the QuorumNode has its finalizer and address');
 
 /** Patches the status as if the node had run, because this cluster has no kubelets. */
-async function sayThatItRan(): Promise<void> {
+async function markAsRun(): Promise<void> {
   const status = { validator: true, lastBlock: { number: 7, time: '2026-01-01T00:00:00Z' } };
   await client.patch(QUORUMNODES, key, { status }, { subresource: 'status' });
   await eventually(
@@ -90,7 +90,7 @@ describe('a deleted QuorumNode', () => {
   it('waits for voters across an operator restart, and can be forced with a warning', async () => {
     await client.create(QUORUMNODES, validator());
     const { address } = (await guarded()).status!;
-    await sayThatItRan();
+    await markAsRun();
     await client.delete(QUORUMNODES, key);
     const waits = () =>
       eventually(async () => {
@@ -120,7 +120,7 @@ describe('a deleted QuorumNode', () => {
 
     await client.create(QUORUMNODES, validator({ deletionPolicy: 'Delete' }));
     await guarded();
-    await sayThatItRan();
+    await markAsRun();
     await client.delete(QUORUMNODES, key);
     await eventually(async () => (await live())?.metadata.deletionTimestamp, 'the QuorumNode is being deleted');
     expect(await live()).toBeDefined();

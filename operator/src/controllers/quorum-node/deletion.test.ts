@@ -30,7 +30,7 @@ const backup = {
  * Returns the patches made while a deleted validator waits for votes. The only node that can respond is still syncing
  * and returns an old validator set.
  */
-async function written(there: Map<ResourceType, unknown>, purpose: string, secondsAgo = 60): Promise<unknown[]> {
+async function written(cached: Map<ResourceType, unknown>, purpose: string, secondsAgo = 60): Promise<unknown[]> {
   const found: unknown[] = [];
   const lease = {
     metadata: { annotations: { 'quorum-operator.io/pod': 'uid-pod', 'quorum-operator.io/purpose': purpose } },
@@ -39,7 +39,7 @@ async function written(there: Map<ResourceType, unknown>, purpose: string, secon
       acquireTime: new Date(NOW.getTime() - secondsAgo * 1000).toISOString(),
     },
   };
-  const all = new Map<ResourceType, unknown>([[CONSORTIUMS, demoConsortium()], [QUORUMNODES, validator], ...there]);
+  const all = new Map<ResourceType, unknown>([[CONSORTIUMS, demoConsortium()], [QUORUMNODES, validator], ...cached]);
   const of = (type: ResourceType) => ({
     get: () => all.get(type),
     list: () => [all.get(type) ?? []].flat(),
@@ -51,7 +51,7 @@ async function written(there: Map<ResourceType, unknown>, purpose: string, secon
     config: { namespace: 'quorum-operator' },
     informers: { of },
     events: { event: () => undefined },
-    doors: {
+    gateways: {
       consensus: async (_: unknown, method: string) =>
         method === 'istanbul_getSnapshot' ? { number: 12, validators: [identities.bravo.address] } : {},
     },
@@ -107,10 +107,10 @@ it.each<[string, Pod | undefined, string, number, unknown[]]>([
     21,
     [{ kind: 'PodDisruptionBudget', maxUnavailable: 0 }, free],
   ],
-])('a deleted validator that holds the rollout lock %s', async (_, its, purpose, secondsAgo, expected) => {
-  const there = new Map<ResourceType, unknown>([
-    [PODS, its],
+])('a deleted validator that holds the rollout lock %s', async (_, nodePod, purpose, secondsAgo, expected) => {
+  const cached = new Map<ResourceType, unknown>([
+    [PODS, nodePod],
     [PODDISRUPTIONBUDGETS, {}],
   ]);
-  expect(await written(there, purpose, secondsAgo)).toEqual(expected);
+  expect(await written(cached, purpose, secondsAgo)).toEqual(expected);
 });

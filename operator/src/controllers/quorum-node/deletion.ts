@@ -14,14 +14,14 @@ import { takeVote } from '../../domain/voting/ballot.ts';
 import type { Decision } from '../../domain/voting/decide.ts';
 import { RemovalLock } from '../../domain/voting/removal-lock.ts';
 import { VOTE_OUT_FINALIZER, votingNodes } from '../../domain/voting/voters.ts';
-import { doorTarget } from '../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../domain/workload/door-target.ts';
 import { getCondition, readyFrom, setCondition } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { isDeclaredValidator } from './observation.ts';
-import { confirmationOf, type Removal, removal, removalUnasked } from './removal.ts';
+import { confirmationOf, type Removal, removal, removalWithoutVote } from './removal.ts';
 
 /** Requeue delays during a removal, in seconds. Votes land with each block, while user action takes longer. */
-const LOOK_AGAIN = { wait: 3, stalled: 15 } as const;
+const REQUEUE_SECONDS = { wait: 3, stalled: 15 } as const;
 
 /**
  * Finalizes a validator's QuorumNode: votes it out, disconnects its peers, then removes the finalizer. Keys and volumes
@@ -59,9 +59,9 @@ export class Deletion {
       ran: node.status?.lastBlock !== undefined || node.status?.validator !== undefined,
       confirmation: confirmationOf(node),
     };
-    const asks = removalUnasked(basics) === undefined;
-    const lockedOut = asks && !this.#lock.take(node.spec.consortiumRef.name, id);
-    const ballot = asks && !lockedOut ? await this.#ask(node, basics.confirmation !== 'none', log) : undefined;
+    const needsVote = removalWithoutVote(basics) === undefined;
+    const lockedOut = needsVote && !this.#lock.take(node.spec.consortiumRef.name, id);
+    const ballot = needsVote && !lockedOut ? await this.#voteOut(node, basics.confirmation !== 'none', log) : undefined;
     const decision = removal({
       ...basics,
       lockedOut,
@@ -73,16 +73,16 @@ export class Deletion {
     // Keep the lock while voting or clearing proposals. Release it while waiting for the user.
     if (ballot?.kind !== 'vote' && ballot?.kind !== 'settle') this.#lock.release(id);
     if (decision.kind === 'release') return this.#release(node, decision, log);
-    await this.#tell(node, decision, ballot);
-    return { kind: 'requeue', afterSeconds: LOOK_AGAIN[decision.kind] };
+    await this.#writeStatus(node, decision, ballot);
+    return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS[decision.kind] };
   }
 
-  async #ask(node: QuorumNode, confirmed: boolean, log: Logger): Promise<Decision | undefined> {
+  async #voteOut(node: QuorumNode, confirmed: boolean, log: Logger): Promise<Decision | undefined> {
     const subject = node.status?.address;
     if (!subject) return undefined;
     const voters = votingNodes(this.#deps.informers, this.#nodes(node));
     const block = node.status?.lastBlock?.number;
-    return takeVote(this.#deps.doors, { subject, goal: 'out', confirmed, voters, block }, log);
+    return takeVote(this.#deps.gateways, { subject, goal: 'out', confirmed, voters, block }, log);
   }
 
   /**
@@ -110,9 +110,9 @@ export class Deletion {
     const others = this.#nodes(node).filter(({ metadata }) => metadata.uid !== node.metadata.uid);
     await Promise.all(
       others.map(async (other) => {
-        const target = doorTarget(this.#deps.informers, other);
+        const target = gatewayTarget(this.#deps.informers, other);
         if (!target) return;
-        await this.#deps.doors.consensus(target, 'admin_removePeer', [enode]).catch((error: unknown) => {
+        await this.#deps.gateways.consensus(target, 'admin_removePeer', [enode]).catch((error: unknown) => {
           log.debug({ err: error, peer: other.metadata.name }, 'Failed to ask a peer to disconnect');
         });
       }),
@@ -124,7 +124,7 @@ export class Deletion {
     const subject = node.status?.address;
     if (!subject) return;
     const voters = votingNodes(this.#deps.informers, this.#nodes(node));
-    await takeVote(this.#deps.doors, { subject, goal: 'withdrawn', confirmed: false, voters }, log);
+    await takeVote(this.#deps.gateways, { subject, goal: 'withdrawn', confirmed: false, voters }, log);
   }
 
   /**
@@ -148,7 +148,7 @@ export class Deletion {
     }
   }
 
-  async #tell(
+  async #writeStatus(
     node: QuorumNode,
     { kind, reason, message }: Extract<Removal, { kind: 'wait' | 'stalled' }>,
     ballot: Decision | undefined,
@@ -158,10 +158,10 @@ export class Deletion {
     const previous = node.status?.conditions;
     const before = getCondition(previous, 'Ready');
     const address = node.status?.address?.toLowerCase() ?? '';
-    const seated = ballot && 'set' in ballot ? ballot.set.includes(address) : undefined;
+    const inSet = ballot && 'set' in ballot ? ballot.set.includes(address) : undefined;
     let conditions = previous ?? [];
-    if (seated !== undefined) {
-      const [status, why, text] = seated
+    if (inSet !== undefined) {
+      const [status, why, text] = inSet
         ? (['True', reasons.InSet, 'This node is in the validator set.'] as const)
         : (['False', reasons.NotInSet, 'This node is not in the validator set.'] as const);
       const condition = { type: 'InValidatorSet', status, reason: why, message: text, observedGeneration: generation };
@@ -169,7 +169,7 @@ export class Deletion {
     }
     const verdict = { kind: kind === 'stalled' ? 'stalled' : 'progressing', reason, message } as const;
     const readiness = readyFrom({ ...node.status, conditions }, verdict, generation, now);
-    const validator = seated ?? node.status?.validator;
+    const validator = inSet ?? node.status?.validator;
     await this.#deps.status.write(QUORUMNODES, node, {
       ...node.status,
       ...readiness,

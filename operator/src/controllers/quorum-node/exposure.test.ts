@@ -71,8 +71,8 @@ describe("a node's external endpoint", () => {
   });
 
   it('is passed to geth only if it is an IP address', () => {
-    const told = (address: string) => podPlanOf(exposed({ type: 'Address', address }), 'door').externalAddress;
-    expect(told('203.0.113.7:31303')).toBe('203.0.113.7');
-    expect(told('node.example.com')).toBeUndefined();
+    const natAddress = (address: string) => podPlanOf(exposed({ type: 'Address', address }), 'door').externalAddress;
+    expect(natAddress('203.0.113.7:31303')).toBe('203.0.113.7');
+    expect(natAddress('node.example.com')).toBeUndefined();
   });
 });

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { quorumNode } from '../../../test/quorum-node/testing.ts';
-import { doorsOf } from '../../domain/gateway/inputs.ts';
+import { gatewaysOf } from '../../domain/gateway/inputs.ts';
 
 it('lists a suspended node only if it has Tessera, so that gateways can still locate its private state', () => {
   const suspended = (name: string, spec: object) =>
     quorumNode({ role: 'Member', suspend: true, ...spec }, { name, namespace: 'demo-alpha', uid: name });
   const nodes = [suspended('plain', {}), suspended('party', { tesseraRef: { name: 'alpha-tessera' } })];
-  expect(doorsOf(nodes, 'alpha', 'demo-alpha')).toMatchObject([{ name: 'party', tessera: 'alpha-tessera' }]);
+  expect(gatewaysOf(nodes, 'alpha', 'demo-alpha')).toMatchObject([{ name: 'party', tessera: 'alpha-tessera' }]);
 });

@@ -13,22 +13,22 @@ import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/nod
 import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
-import { confirms } from '../../domain/consensus/genesis-use.ts';
+import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { doorsOf, readDirectory, readGenesis } from '../../domain/gateway/inputs.ts';
+import { gatewaysOf, readDirectory, readGenesis } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
-import type { DoorReading } from '../../domain/gateway-client/door-watch.ts';
+import type { GatewayReading } from '../../domain/gateway-client/door-watch.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
-import { cordonedMachine } from '../../domain/rollout/machines.ts';
+import { cordonedKubeNode } from '../../domain/rollout/machines.ts';
 import { nodesOf } from '../../domain/rollout/others.ts';
-import { managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
+import { type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 import { isDeclaredValidator } from './observation.ts';
 import { otherNodes } from './rollout/other-nodes.ts';
-import { managerIn } from './transaction-manager.ts';
+import { tesseraIn } from './transaction-manager.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
@@ -40,7 +40,7 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 export async function gather(
   deps: GatherDeps,
   node: QuorumNode,
-  now: { readonly door: DoorReading | undefined; readonly prepared: boolean },
+  now: { readonly gateway: GatewayReading | undefined; readonly prepared: boolean },
 ): Promise<NodeObservation> {
   const cached = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = node.metadata.namespace) =>
     deps.informers.of(type).get({ name, ...(namespace ? { namespace } : {}) });
@@ -56,7 +56,7 @@ export async function gather(
     defaultSofthsmImage: deps.config.defaultImages.softhsm,
     podDefaults: deps.config.podDefaults,
   };
-  const genesis = readGenesis(cached(CONFIGMAPS, givenGenesis(consortium, consortiumRef.name) ?? ''));
+  const genesis = readGenesis(cached(CONFIGMAPS, chainConfigMapName(consortium, consortiumRef.name) ?? ''));
   return {
     node,
     consortium,
@@ -70,9 +70,9 @@ export async function gather(
         genesis.configMap!,
         deps.informers.of(CONFIGMAPS).list(node.metadata.namespace),
       ),
-    genesisUnconfirmed: consortium && genesis && !confirms(consortium, genesis.sha256),
+    genesisUnconfirmed: consortium && genesis && !isGenesisConfirmed(consortium, genesis.sha256),
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
-    authorities: {
+    cas: {
       organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
       operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
     },
@@ -80,17 +80,17 @@ export async function gather(
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,
-    signerKeeper: signerRef && signerKeeper(deps, node, signerRef.name),
+    signerDatabaseNode: signerRef && signerDatabaseNode(deps, node, signerRef.name),
     tessera,
-    senders: defaultSenders(deps, [managerOf(node), managerIn(cached(PODS, podName(name)), { node, consortium })]),
+    senders: defaultSenders(deps, [tesseraOf(node), tesseraIn(cached(PODS, podName(name)), { node, consortium })]),
     issuers: now.prepared ? await readIssuers(deps, node, nodeIssuers(node, signer)) : [],
     statefulSet: cached(STATEFULSETS, name),
     pod: cached(PODS, podName(name)),
-    door: now.door,
-    cordoned: cordonedMachine(deps.informers, cached(PODS, podName(name))),
-    copyFor: copyWish(deps, node),
+    gateway: now.gateway,
+    cordoned: cordonedKubeNode(deps.informers, cached(PODS, podName(name))),
+    copyFor: copyRequest(deps, node),
     others: otherNodes(deps, node, operator),
-    doors: doorsOf(
+    gateways: gatewaysOf(
       nodesOf(deps.informers.of(QUORUMNODES), consortiumRef.name).filter(
         (other) => other.metadata.uid !== node.metadata.uid,
       ),
@@ -102,7 +102,7 @@ export async function gather(
 
 function defaultSenders(
   { informers }: GatherDeps,
-  tesseras: readonly (TransactionManager | undefined)[],
+  tesseras: readonly (TesseraRef | undefined)[],
 ): Record<string, string> {
   const entries = tesseras.flatMap((key): [string, string][] => {
     const sender = key && informers.of(TESSERANODES).get(key)?.status?.publicKeys?.[0];
@@ -112,7 +112,7 @@ function defaultSenders(
 }
 
 /** Returns the oldest node in the namespace that references the signer. */
-function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
+function signerDatabaseNode({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
   const age = ({ metadata: { creationTimestamp, name } }: QuorumNode) => `${creationTimestamp} ${name}`;
   const [first] = informers
     .of(QUORUMNODES)
@@ -123,16 +123,16 @@ function signerKeeper({ informers }: GatherDeps, { metadata }: QuorumNode, signe
 }
 
 /** Returns the name of the QuorumBackup that requests a cold copy of this node, if any. */
-export function copyWish(
+export function copyRequest(
   { informers }: Pick<GatherDeps, 'informers'>,
   { metadata, spec }: QuorumNode,
 ): string | undefined {
-  const asks = ({ metadata: { deletionTimestamp }, spec: backup, status }: QuorumBackup) =>
+  const requestsCopy = ({ metadata: { deletionTimestamp }, spec: backup, status }: QuorumBackup) =>
     !deletionTimestamp &&
     status?.copy?.node === metadata.name &&
     backup.organization === spec.organization &&
     backup.consortiumRef.name === spec.consortiumRef.name;
-  return informers.of(QUORUMBACKUPS).list(metadata.namespace).find(asks)?.metadata.name;
+  return informers.of(QUORUMBACKUPS).list(metadata.namespace).find(requestsCopy)?.metadata.name;
 }
 
 /**
@@ -140,7 +140,7 @@ export function copyWish(
  * @returns undefined while declared transitions are undecided, because a node that had a transition cannot start
  * without one
  */
-function givenGenesis(consortium: Consortium | undefined, name: string): string | undefined {
+function chainConfigMapName(consortium: Consortium | undefined, name: string): string | undefined {
   const given = consortium?.status?.chainConfiguration?.configMap;
   const undecided = given === undefined && (consortium?.spec.transitions?.length ?? 0) > 0;
   return undecided ? undefined : (given ?? objectNames.genesis(name));
@@ -158,10 +158,10 @@ async function readNodeKey(
   const key: Key = { namespace: node.metadata.namespace!, name: objectNames.nodeKey(node.metadata.name) };
   let secret = deps.informers.of(SECRETS).get(key);
   const reason = getCondition(node.status?.conditions, 'Ready')?.reason;
-  const brought =
+  const userProvided =
     consortium?.spec.genesis.import || reason === reasons.NodeKeyNotReady || reason === reasons.KeyInvalid;
   const exists = node.status?.address !== undefined || node.spec.adopt || isDeclaredValidator({ node, consortium });
-  if (!secret && (exists || brought)) secret = await deps.client.get(SECRETS, key);
+  if (!secret && (exists || userProvided)) secret = await deps.client.get(SECRETS, key);
   if (!secret) return {};
   const nodekey = secretText(secret, 'nodekey');
   // A node that had a key reports KeyLost.

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { gatewayConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
 import type { BuiltIn, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
@@ -16,7 +16,7 @@ import {
 } from '../../../test/quorum-node/testing.ts';
 import { goldenText } from '../../../test/workload/golden.ts';
 import { peerService } from '../../domain/consensus/peer-service.ts';
-import { doorConfigSecret } from '../../domain/gateway/config.ts';
+import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { peersConfigMap } from '../../domain/gateway/peers.ts';
 import { databaseAccess } from '../../domain/gateway/signer.ts';
 import { podsIn } from '../../domain/workload/network-policy.ts';
@@ -24,12 +24,12 @@ import { databaseClaim } from './build/database-claim.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { externalPeerService } from './build/external-service.ts';
 import { nodeNetworkPolicy } from './build/network-policy.ts';
-import { doorService } from './build/service.ts';
+import { gatewayService } from './build/service.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
 import { decide } from './decide.ts';
 import { exposedByService } from './exposure.ts';
 import type { NodeObservation } from './observation.ts';
-import { accessOf, doorPlanOf, embeddedDatabaseClaim, frameOf, podPlanOf } from './plan.ts';
+import { accessOf, embeddedDatabaseClaim, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
 
 const issuers: NodeObservation['issuers'] = [
   {
@@ -159,11 +159,11 @@ function manifests(observation: NodeObservation): BuiltIn[] {
   const frame = frameOf(observation);
   const exposure = observation.node.spec.exposure?.type;
   const { name: node, namespace, consortium, organization } = frame;
-  const config = doorConfigSecret(frame, doorPlanOf(observation));
+  const config = gatewayConfigSecret(frame, gatewayPlanOf(observation));
   const plan = podPlanOf(observation, config.metadata.name);
   return [
     peerService({ node, namespace, consortium, organization }),
-    doorService(frame),
+    gatewayService(frame),
     ...(exposedByService(exposure) ? [externalPeerService(frame, exposure, accessOf(observation).remote.cidrs)] : []),
     nodeNetworkPolicy(frame, accessOf(observation)),
     disruptionBudget(frame),
@@ -195,27 +195,27 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   });
 
   it('gets a gateway configuration that the schema accepts unchanged', () => {
-    const secret = doorConfigSecret(frameOf(observation), doorPlanOf(observation));
+    const secret = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation));
     const text = Buffer.from(secret.data!['door.json']!, 'base64').toString('utf8');
-    expect(doorConfigSchema.parse(JSON.parse(text))).toEqual(JSON.parse(text));
+    expect(gatewayConfigSchema.parse(JSON.parse(text))).toEqual(JSON.parse(text));
   });
 
   it('mounts the node key only in geth, and the PIN and token only in the gateway', () => {
     const spec = podSpecOf(observation);
-    const seenBy = (volume: string) =>
+    const mountedIn = (volume: string) =>
       [...spec.initContainers!, ...spec.containers]
         .filter(({ volumeMounts }) => volumeMounts?.some((mount) => mount.name === volume))
         .map((container) => container.name);
-    expect(seenBy('nodekey')).toEqual(['geth']);
+    expect(mountedIn('nodekey')).toEqual(['geth']);
     for (const volume of GATEWAY_VOLUMES) {
-      expect(['', 'door']).toContain(seenBy(volume).join());
+      expect(['', 'door']).toContain(mountedIn(volume).join());
     }
   });
 });
 
 describe("the name of the gateway's configuration Secret", () => {
   const name = (observation: NodeObservation) =>
-    doorConfigSecret(frameOf(observation), doorPlanOf(observation)).metadata.name;
+    gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation)).metadata.name;
 
   it('is stable for the same configuration', () => expect(name(observe())).toBe(name(observe())));
 
@@ -237,7 +237,7 @@ it('tracing changes the manifests only when it is enabled', () => {
   expect(manifests(off!)).toEqual(manifests(plain!));
   expect(goldenText(manifests(plain!))).not.toMatch(/tracing|debug\b(?!\/)/);
   expect(goldenText(manifests(on!))).toContain('admin,debug');
-  expect(doorPlanOf(on!).tracing).toEqual({ timeoutSeconds: 10, concurrency: 2 });
+  expect(gatewayPlanOf(on!).tracing).toEqual({ timeoutSeconds: 10, concurrency: 2 });
   expect(goldenText(manifests(on!))).toContain('timeoutSeconds: 10');
 });
 
@@ -247,8 +247,8 @@ it('mounts a database password only in the gateway, from an optional Secret, wit
   const observation = observe({ node, signer: hsmSigner({ database: { postgres } }) });
   expect(decide(observation)).toEqual([]);
   const { volumes, initContainers, containers } = podSpecOf(observation);
-  const config = doorConfigSecret(frameOf(observation), doorPlanOf(observation)).data!['door.json']!;
-  const { database } = doorConfigSchema.parse(JSON.parse(Buffer.from(config, 'base64').toString())).signer!;
+  const config = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation)).data!['door.json']!;
+  const { database } = gatewayConfigSchema.parse(JSON.parse(Buffer.from(config, 'base64').toString())).signer!;
   const secretsAt = (file: string) =>
     [...initContainers!, ...containers].flatMap(({ name, volumeMounts }) =>
       volumeMounts!

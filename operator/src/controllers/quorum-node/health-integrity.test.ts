@@ -3,24 +3,24 @@ import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { identities, NOW, observeServing, pod } from '../../../test/quorum-node/testing.ts';
-import type { DoorClient } from '../../domain/gateway-client/client.ts';
-import { IntegrityWatch, integrityConditions, integrityNews } from './health-integrity.ts';
+import type { GatewayClient } from '../../domain/gateway-client/client.ts';
+import { IntegrityWatch, integrityConditions, newIntegrityFailures } from './health-integrity.ts';
 
 const config = { chainId: 83210, qbft: { blockperiodseconds: 2 } };
 let now = NOW;
 let reported: object = config;
 let reorganizations = 0;
-let asked = 0;
+let queries = 0;
 
-const doors: Pick<DoorClient, 'consensus' | 'metrics'> = {
+const gateways: Pick<GatewayClient, 'consensus' | 'metrics'> = {
   consensus: async () => {
-    asked += 1;
+    queries += 1;
     return { protocols: { eth: { config: reported } } };
   },
   metrics: async () => `# TYPE chain_reorg_executes gauge\nchain_reorg_executes ${reorganizations}\n`,
 };
 const deps = {
-  doors,
+  gateways,
   now: () => now,
   log: pino({ level: 'silent' }),
   informers: {
@@ -37,53 +37,53 @@ const deps = {
 } as never;
 
 const running = (startedAt: string) => pod({ geth: { state: { running: { startedAt } } } });
-const reasonsOf = (told: ReturnType<typeof integrityConditions>) => told.map(({ reason }) => reason);
+const reasonsOf = (results: ReturnType<typeof integrityConditions>) => results.map(({ reason }) => reason);
 
 describe('the integrity checks', () => {
   it('pass for a node whose configuration matches the genesis', async () => {
-    const told = integrityConditions(await new IntegrityWatch(deps).look(observeServing()));
-    expect(reasonsOf(told)).toEqual(['ConfigurationMatches', 'BlocksFinal', 'PeersKnown']);
-    expect(integrityNews([], told)).toEqual([]);
+    const results = integrityConditions(await new IntegrityWatch(deps).observe(observeServing()));
+    expect(reasonsOf(results)).toEqual(['ConfigurationMatches', 'BlocksFinal', 'PeersKnown']);
+    expect(newIntegrityFailures([], results)).toEqual([]);
   });
 
   it('name differing settings, and query them once per geth process', async () => {
     reported = { ...config, qbft: { blockperiodseconds: 3 } };
-    asked = 0;
+    queries = 0;
     const watch = new IntegrityWatch(deps);
     const observation = observeServing({ pod: running('2026-03-01T10:00:00Z') });
-    const told = integrityConditions(await watch.look(observation));
-    expect(told[0]).toMatchObject({ status: 'False', reason: 'ConfigurationDiffers' });
-    expect(told[0]?.message).toContain('qbft.blockperiodseconds');
-    await watch.look(observation);
-    expect(asked).toBe(1);
+    const results = integrityConditions(await watch.observe(observation));
+    expect(results[0]).toMatchObject({ status: 'False', reason: 'ConfigurationDiffers' });
+    expect(results[0]?.message).toContain('qbft.blockperiodseconds');
+    await watch.observe(observation);
+    expect(queries).toBe(1);
     reported = config;
-    const restarted = await watch.look(observeServing({ pod: running('2026-03-01T11:00:00Z') }));
+    const restarted = await watch.observe(observeServing({ pod: running('2026-03-01T11:00:00Z') }));
     expect(reasonsOf(integrityConditions(restarted))[0]).toBe('ConfigurationMatches');
   });
 
   it('report a chain reorganization with a single event', async () => {
     const watch = new IntegrityWatch(deps);
     reorganizations = 2;
-    const told = integrityConditions(await watch.look(observeServing()));
-    expect(told[1]).toMatchObject({ type: 'BlocksFinal', status: 'False', reason: 'ChainReorganized' });
-    expect(integrityNews(undefined, told)).toHaveLength(1);
-    const conditions = told.map((one) => ({ ...one, lastTransitionTime: '', observedGeneration: 1 }));
-    expect(integrityNews(conditions, told)).toEqual([]);
+    const results = integrityConditions(await watch.observe(observeServing()));
+    expect(results[1]).toMatchObject({ type: 'BlocksFinal', status: 'False', reason: 'ChainReorganized' });
+    expect(newIntegrityFailures(undefined, results)).toHaveLength(1);
+    const conditions = results.map((one) => ({ ...one, lastTransitionTime: '', observedGeneration: 1 }));
+    expect(newIntegrityFailures(conditions, results)).toEqual([]);
     reorganizations = 0;
   });
 
   it('report a peer that is not in the directory only if it stays connected', async () => {
-    const stranger = 'f'.repeat(128);
-    const observation = observeServing({}, { peerIds: [identities.bravo.publicKey, stranger] });
+    const unlisted = 'f'.repeat(128);
+    const observation = observeServing({}, { peerIds: [identities.bravo.publicKey, unlisted] });
     const watch = new IntegrityWatch(deps);
-    expect((await watch.look(observation)).strangers).toEqual([]);
+    expect((await watch.observe(observation)).unknownPeers).toEqual([]);
     now = new Date(NOW.getTime() + 60_000);
-    expect((await watch.look(observation)).strangers).toEqual([stranger]);
+    expect((await watch.observe(observation)).unknownPeers).toEqual([unlisted]);
     now = NOW;
   });
 
   it('report nothing for a node that does not respond', async () => {
-    expect(await new IntegrityWatch(deps).look(observeServing({ door: undefined }))).toEqual({});
+    expect(await new IntegrityWatch(deps).observe(observeServing({ gateway: undefined }))).toEqual({});
     expect(integrityConditions({})).toEqual([]);
   });
 });

@@ -7,19 +7,19 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { type Condition, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
-import type { DoorTarget } from '../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { gethStartedAt } from '../../domain/rollout/others.ts';
-import { doorTarget } from '../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../domain/workload/door-target.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { GENESIS_VOLUME } from './build/stateful-set.ts';
 import type { Integrity, NodeObservation } from './observation.ts';
 
 /** Polling interval for the reorganization count, and the time an unlisted peer must stay connected to be reported. */
 const REORGANIZATIONS_MS = 60_000;
-const STRANGER_MS = 45_000;
+const UNKNOWN_PEER_MS = 45_000;
 
-interface Known {
+interface ProcessState {
   /** Identifies the geth process by pod UID and start time. */
   readonly process: string;
   differences?: readonly string[];
@@ -27,15 +27,15 @@ interface Known {
   reorganizations?: number;
   askedAt: number;
   /** Time at which each unlisted peer was first seen, in epoch milliseconds. */
-  readonly strangers: Map<string, number>;
+  readonly unknownPeers: Map<string, number>;
 }
 
 /** Detects faults that health probes miss: a different chain configuration, reorganizations and unlisted peers. */
 export class IntegrityWatch {
-  readonly #deps: Pick<ControllerDeps, 'doors' | 'informers' | 'now' | 'log'>;
-  readonly #known = new Map<string, Known>();
+  readonly #deps: Pick<ControllerDeps, 'gateways' | 'informers' | 'now' | 'log'>;
+  readonly #known = new Map<string, ProcessState>();
 
-  constructor(deps: Pick<ControllerDeps, 'doors' | 'informers' | 'now' | 'log'>) {
+  constructor(deps: Pick<ControllerDeps, 'gateways' | 'informers' | 'now' | 'log'>) {
     this.#deps = deps;
   }
 
@@ -43,11 +43,11 @@ export class IntegrityWatch {
     this.#known.delete(id);
   }
 
-  async look(observation: NodeObservation): Promise<Integrity> {
-    const { node, pod, door } = observation;
-    const target = doorTarget(this.#deps.informers, node);
-    if (!pod || !target || !door?.status?.reachable) return {};
-    const known = this.#of(keyString(keyOf(node)), `${pod.metadata.uid} ${gethStartedAt(pod)?.toISOString()}`);
+  async observe(observation: NodeObservation): Promise<Integrity> {
+    const { node, pod, gateway } = observation;
+    const target = gatewayTarget(this.#deps.informers, node);
+    if (!pod || !target || !gateway?.status?.reachable) return {};
+    const known = this.#stateOf(keyString(keyOf(node)), `${pod.metadata.uid} ${gethStartedAt(pod)?.toISOString()}`);
     const now = this.#deps.now().getTime();
     if (known.differences === undefined) {
       const found = await this.#compare(observation, target);
@@ -58,13 +58,13 @@ export class IntegrityWatch {
       const reorganizations = await this.#reorganizations(target);
       if (reorganizations !== undefined) known.reorganizations = reorganizations;
     }
-    return { ...known, strangers: strangers(observation, known.strangers, now) };
+    return { ...known, unknownPeers: unknownPeers(observation, known.unknownPeers, now) };
   }
 
-  #of(id: string, process: string): Known {
+  #stateOf(id: string, process: string): ProcessState {
     const before = this.#known.get(id);
     if (before?.process === process) return before;
-    const known = { process, askedAt: 0, strangers: before?.strangers ?? new Map() };
+    const known = { process, askedAt: 0, unknownPeers: before?.unknownPeers ?? new Map() };
     this.#known.set(id, known);
     return known;
   }
@@ -75,14 +75,14 @@ export class IntegrityWatch {
    */
   async #compare(
     { node, pod }: NodeObservation,
-    target: DoorTarget,
+    target: GatewayTarget,
   ): Promise<Pick<Integrity, 'differences' | 'configHash'> | undefined> {
     const name = genesisOf(pod) ?? objectNames.genesis(node.spec.consortiumRef.name);
     const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace!, name });
     const declared = parseImportedGenesis(storedGenesis(genesis) ?? '');
     if (declared.kind !== 'genesis') return undefined;
     try {
-      const info = (await this.#deps.doors.consensus(target, 'admin_nodeInfo')) as {
+      const info = (await this.#deps.gateways.consensus(target, 'admin_nodeInfo')) as {
         protocols?: { eth?: { config?: object } };
       } | null;
       const reported = info?.protocols?.eth?.config;
@@ -96,9 +96,9 @@ export class IntegrityWatch {
     }
   }
 
-  async #reorganizations(target: DoorTarget): Promise<number | undefined> {
+  async #reorganizations(target: GatewayTarget): Promise<number | undefined> {
     try {
-      return reorganizationsIn(await this.#deps.doors.metrics(target));
+      return reorganizationsIn(await this.#deps.gateways.metrics(target));
     } catch (error) {
       this.#deps.log.debug({ err: error }, 'Failed to read the metrics of a node, will retry');
       return undefined;
@@ -122,21 +122,21 @@ function genesisOf(pod: Pod | undefined): string | undefined {
  * Lists peers that stay connected without being in the directory. The grace period covers a leaving member, which is
  * unlisted just before it is disconnected.
  */
-function strangers(
-  { directory, door }: NodeObservation,
+function unknownPeers(
+  { directory, gateway }: NodeObservation,
   since: Map<string, number>,
   now: number,
 ): string[] | undefined {
-  const { peerIds } = door?.status ?? {};
+  const { peerIds } = gateway?.status ?? {};
   if (!directory || !peerIds) return undefined;
   const members = new Set(allNodes(directory).map(({ publicKey }) => publicKey.toLowerCase()));
   const unknown = peerIds.filter((id) => !members.has(id.toLowerCase()));
   for (const id of since.keys()) if (!unknown.includes(id)) since.delete(id);
   for (const id of unknown) if (!since.has(id)) since.set(id, now);
-  return unknown.filter((id) => now - since.get(id)! >= STRANGER_MS).sort();
+  return unknown.filter((id) => now - since.get(id)! >= UNKNOWN_PEER_MS).sort();
 }
 
-interface Told {
+interface IntegrityCondition {
   readonly type: string;
   readonly status: 'True' | 'False';
   readonly reason: Reason;
@@ -144,11 +144,15 @@ interface Told {
 }
 
 /** Builds the integrity conditions. Unknown results are omitted, so their stored conditions stay unchanged. */
-export function integrityConditions({ differences, reorganizations, strangers: peers }: Integrity): Told[] {
-  const told: Told[] = [];
+export function integrityConditions({
+  differences,
+  reorganizations,
+  unknownPeers: peers,
+}: Integrity): IntegrityCondition[] {
+  const conditions: IntegrityCondition[] = [];
   const add = (type: string, holds: boolean, yes: [Reason, string], no: [Reason, string]) => {
     const [reason, message] = holds ? yes : no;
-    told.push({ type, status: holds ? 'True' : 'False', reason, message });
+    conditions.push({ type, status: holds ? 'True' : 'False', reason, message });
   };
   if (differences) {
     add(
@@ -183,12 +187,15 @@ export function integrityConditions({ differences, reorganizations, strangers: p
       ],
     );
   }
-  return told;
+  return conditions;
 }
 
 /** Selects the conditions that need an event: those that turned False, or are False with a new message. */
-export function integrityNews(before: readonly Condition[] | undefined, told: readonly Told[]): Told[] {
-  return told.filter(({ type, status, message }) => {
+export function newIntegrityFailures(
+  before: readonly Condition[] | undefined,
+  conditions: readonly IntegrityCondition[],
+): IntegrityCondition[] {
+  return conditions.filter(({ type, status, message }) => {
     const known = getCondition(before, type);
     return status === 'False' && (known?.status !== 'False' || known.message !== message);
   });

@@ -38,7 +38,7 @@ describe('the age limit of a fresh block', () => {
     } as unknown as Consortium;
     const blockTime = NOW.getTime() / 1000 - 100;
     const at = (blockNumber: number) =>
-      isFresh({ consortium, door: { status: nodeStatus({ blockNumber, blockTime }) } as never });
+      isFresh({ consortium, gateway: { status: nodeStatus({ blockNumber, blockTime }) } as never });
     expect([at(98), at(99)]).toEqual([false, true]);
   });
 });

@@ -6,10 +6,12 @@ import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 
 /** Whether the node has a recent block, which shows that the network seals and the node follows it. */
-export function isFresh(observation: Pick<NodeObservation, 'door' | 'consortium'>): boolean {
-  const { door, consortium } = observation;
-  const age = blockAge(door?.status);
-  return age !== undefined && consortium !== undefined && age <= freshBlockLimit(consortium, door?.status?.blockNumber);
+export function isFresh(observation: Pick<NodeObservation, 'gateway' | 'consortium'>): boolean {
+  const { gateway, consortium } = observation;
+  const age = blockAge(gateway?.status);
+  return (
+    age !== undefined && consortium !== undefined && age <= freshBlockLimit(consortium, gateway?.status?.blockNumber)
+  );
 }
 
 /**
@@ -18,10 +20,10 @@ export function isFresh(observation: Pick<NodeObservation, 'door' | 'consortium'
  * reconnect immediately, so the peer count alone does not reveal this.
  */
 export function rejectedBlocks(
-  observation: Pick<NodeObservation, 'door' | 'consortium' | 'genesis'>,
+  observation: Pick<NodeObservation, 'gateway' | 'consortium' | 'genesis'>,
 ): string | undefined {
-  const { door, consortium, genesis } = observation;
-  const { syncing, syncStalled, peers, blockNumber } = door?.status ?? {};
+  const { gateway, consortium, genesis } = observation;
+  const { syncing, syncStalled, peers, blockNumber } = gateway?.status ?? {};
   if (!consortium || !syncing || (peers !== 0 && !syncStalled) || isFresh(observation)) return undefined;
   if (!genesis?.effective?.fromFlags.includes('blockPeriodSeconds')) return undefined;
   const period = timingInForce(consortium, blockNumber).blockPeriodSeconds;
@@ -42,20 +44,20 @@ export function expectedPeers(
  * Whether a validator has proposed nothing in three turns, because geth does not mine or its proposals are rejected.
  * Applies only once the node has been running and in the validator set for that long.
  */
-export function proposesNothing(observation: Pick<NodeObservation, 'node' | 'pod' | 'door' | 'consortium'>): boolean {
-  const { node, pod, door, consortium } = observation;
-  const { isValidator, sealers, sealersWindow = 0, validators = [], time } = door?.status ?? {};
+export function proposesNothing(
+  observation: Pick<NodeObservation, 'node' | 'pod' | 'gateway' | 'consortium'>,
+): boolean {
+  const { node, pod, gateway, consortium } = observation;
+  const { isValidator, sealers, sealersWindow = 0, validators = [], time } = gateway?.status ?? {};
   const address = node.status?.address?.toLowerCase();
   if (!isValidator || !sealers || !address || !consortium || !time) return false;
   if (sealersWindow < 3 * validators.length || (sealers[address] ?? 0) > 0) return false;
   const { blockPeriodSeconds, emptyBlockPeriodSeconds, requestTimeoutSeconds } = timingInForce(consortium);
   const turn = (emptyBlockPeriodSeconds ?? blockPeriodSeconds) + requestTimeoutSeconds;
   const since = Date.parse(time) - 3000 * validators.length * turn;
-  const seated = getCondition(node.status?.conditions, 'InValidatorSet');
+  const inSet = getCondition(node.status?.conditions, 'InValidatorSet');
   const runsSince = pod && gethStartedAt(pod);
   return (
-    seated?.status === 'True' &&
-    Date.parse(seated.lastTransitionTime) < since &&
-    (runsSince?.getTime() ?? since) < since
+    inSet?.status === 'True' && Date.parse(inSet.lastTransitionTime) < since && (runsSince?.getTime() ?? since) < since
   );
 }

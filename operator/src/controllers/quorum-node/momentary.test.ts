@@ -1,7 +1,7 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { expect, it } from 'vitest';
 import type { Verdict } from '../../runtime/conditions.ts';
-import { MOMENT_SECONDS, untilTold } from './momentary.ts';
+import { REPORT_DELAY_SECONDS, secondsUntilReport } from './momentary.ts';
 
 const created = '2026-01-01T00:00:00Z';
 const after = (seconds: number) => new Date(Date.parse(created) + seconds * 1000);
@@ -10,9 +10,9 @@ const verdict = (kind: 'progressing' | 'stalled', reason: string) => ({ kind, re
 const waits = verdict('progressing', 'DirectoryNotReady');
 
 it("delays reporting a new node's wait for the operator until the grace period ends", () => {
-  expect(untilTold(node({ observedGeneration: -1 }), waits, after(2.5))).toBe(MOMENT_SECONDS - 2);
-  expect(untilTold(node(), waits, after(MOMENT_SECONDS - 0.1))).toBe(1);
-  expect(untilTold(node(), waits, after(MOMENT_SECONDS))).toBe(0);
+  expect(secondsUntilReport(node({ observedGeneration: -1 }), waits, after(2.5))).toBe(REPORT_DELAY_SECONDS - 2);
+  expect(secondsUntilReport(node(), waits, after(REPORT_DELAY_SECONDS - 0.1))).toBe(1);
+  expect(secondsUntilReport(node(), waits, after(REPORT_DELAY_SECONDS))).toBe(0);
 });
 
 it.each<[string, object | undefined, Verdict, Date]>([
@@ -21,5 +21,5 @@ it.each<[string, object | undefined, Verdict, Date]>([
   ['a wait of a node that already has conditions', { conditions: [{ type: 'Ready' }] }, waits, after(1)],
   ['a wait of a node whose creation time is in the future', undefined, waits, after(-1)],
 ])('reports %s immediately', (_, status, result, now) => {
-  expect(untilTold(node(status), result, now)).toBe(0);
+  expect(secondsUntilReport(node(status), result, now)).toBe(0);
 });

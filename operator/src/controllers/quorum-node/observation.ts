@@ -3,16 +3,16 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Pod, PodTemplateSpec, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
-import type { DoorReading } from '../../domain/gateway-client/door-watch.ts';
+import type { GatewayReading } from '../../domain/gateway-client/door-watch.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { OtherNode } from '../../domain/rollout/rules.ts';
-import type { TransactionManager } from '../../domain/tessera/node-link.ts';
+import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
 import type { Adoption } from './adoption-verdict.ts';
 
@@ -34,7 +34,7 @@ export interface NodeObservation {
   readonly earlierConfigurations?: readonly string[] | undefined;
   readonly directory?: MemberDirectory | undefined;
   /** PEM bundles of the organization's and the operator's CAs, read from the organization's namespace. */
-  readonly authorities: { readonly organization?: string | undefined; readonly operator?: string | undefined };
+  readonly cas: { readonly organization?: string | undefined; readonly operator?: string | undefined };
   /** Certificates ensured in this reconcile. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
   /** Reason why the certificates could not be issued. */
@@ -50,14 +50,14 @@ export interface NodeObservation {
   readonly externalService?: Service | undefined;
   readonly signer?: HsmSigner | undefined;
   /** Name of the oldest node with this signer, whose volume holds an embedded signer database. */
-  readonly signerKeeper?: string | undefined;
+  readonly signerDatabaseNode?: string | undefined;
   readonly tessera?: TesseraNode | undefined;
   /** Default sender key by TesseraNode name, for the Tessera in the spec and the one that the pod still uses. */
   readonly senders?: Readonly<Record<string, string>> | undefined;
   readonly issuers: readonly IssuerReading[];
   readonly statefulSet?: StatefulSet | undefined;
   readonly pod?: Pod | undefined;
-  readonly door?: DoorReading | undefined;
+  readonly gateway?: GatewayReading | undefined;
   /** Name of the pod's Kubernetes node, if it is cordoned. */
   readonly cordoned?: string | undefined;
   /** Name of the QuorumBackup that needs the node stopped to copy its chain data. */
@@ -65,7 +65,7 @@ export interface NodeObservation {
   /** Whether the node holds the lock for a copy and must have no pod until the copy is done. */
   readonly stopped?: boolean | undefined;
   /** The Tessera during whose planned restart geth must stay stopped. */
-  readonly heldFor?: TransactionManager | undefined;
+  readonly heldFor?: TesseraRef | undefined;
   /** Previous pod template, kept instead of one with the requested images. */
   readonly kept?: KeptTemplate | undefined;
   /** Whether the rollout lock allows the pod's eviction. */
@@ -76,7 +76,7 @@ export interface NodeObservation {
   /** The other nodes of the consortium in this cluster. */
   readonly others: readonly OtherNode[];
   /** Gateways of the organization's other nodes. */
-  readonly doors?: readonly OtherDoor[] | undefined;
+  readonly gateways?: readonly OtherGateway[] | undefined;
 }
 
 /** The pod template with which a node last served. */
@@ -102,7 +102,7 @@ export function isDeclaredValidator(observation: Pick<NodeObservation, 'node' | 
 }
 
 /** Returns the signer's name if it signs in this node's gateway and not in a separate Deployment. */
-export function carriedSigner(observation: Pick<NodeObservation, 'node' | 'signer'>): string | undefined {
+export function inPodSigner(observation: Pick<NodeObservation, 'node' | 'signer'>): string | undefined {
   const { node, signer } = observation;
   if (!node.spec.signerRef) return undefined;
   return signer?.spec.placement === 'Deployment' ? undefined : node.spec.signerRef.name;
@@ -124,7 +124,7 @@ export interface Integrity {
   /** Number of chain reorganizations since geth started. QBFT blocks are final, so this should be 0. */
   readonly reorganizations?: number | undefined;
   /** Public keys of connected peers that the member directory does not list. */
-  readonly strangers?: readonly string[] | undefined;
+  readonly unknownPeers?: readonly string[] | undefined;
 }
 
 export function podSettingsOf({ node, operator }: Pick<NodeObservation, 'node' | 'operator'>): PodSettings {

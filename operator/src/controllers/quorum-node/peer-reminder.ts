@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { DoorClient, DoorTarget } from '../../domain/gateway-client/client.ts';
+import type { GatewayClient, GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { expectedPeers } from './health.ts';
 import type { NodeObservation } from './observation.ts';
 
@@ -10,33 +10,33 @@ const EVERY_MS = 15_000;
  * Connects a node to members that it is missing. geth reads its static peers only at startup, so it would not dial
  * members added later. It also ignores a new address for a known static peer, so a moved peer is removed first.
  */
-export class PeerReminder {
-  readonly #doors: Pick<DoorClient, 'consensus'>;
+export class PeerConnector {
+  readonly #gateways: Pick<GatewayClient, 'consensus'>;
   readonly #now: () => Date;
   readonly #last = new Map<string, number>();
   /** Enodes already added, by node and then by the peer's public key. */
-  readonly #told = new Map<string, Map<string, string>>();
+  readonly #added = new Map<string, Map<string, string>>();
 
-  constructor(doors: Pick<DoorClient, 'consensus'>, now: () => Date) {
-    this.#doors = doors;
+  constructor(gateways: Pick<GatewayClient, 'consensus'>, now: () => Date) {
+    this.#gateways = gateways;
     this.#now = now;
   }
 
-  async remind(node: string, observation: NodeObservation, target: DoorTarget, log: Logger): Promise<void> {
-    const { status } = observation.door ?? {};
+  async connectMissing(node: string, observation: NodeObservation, target: GatewayTarget, log: Logger): Promise<void> {
+    const { status } = observation.gateway ?? {};
     if (!status?.reachable || !status.peerIds) return;
     const connected = new Set(status.peerIds);
     const missing = expectedPeers(observation).filter((peer) => !connected.has(peer.publicKey));
     const now = this.#now().getTime();
     if (missing.length === 0 || now - (this.#last.get(node) ?? 0) < EVERY_MS) return;
     this.#last.set(node, now);
-    const told = this.#told.get(node) ?? new Map<string, string>();
-    this.#told.set(node, told);
+    const added = this.#added.get(node) ?? new Map<string, string>();
+    this.#added.set(node, added);
     const calls = missing.map(async ({ enode, name, publicKey }) => {
       try {
-        if (told.get(publicKey) !== enode) await this.#doors.consensus(target, 'admin_removePeer', [enode]);
-        await this.#doors.consensus(target, 'admin_addPeer', [enode]);
-        told.set(publicKey, enode);
+        if (added.get(publicKey) !== enode) await this.#gateways.consensus(target, 'admin_removePeer', [enode]);
+        await this.#gateways.consensus(target, 'admin_addPeer', [enode]);
+        added.set(publicKey, enode);
       } catch (error) {
         log.debug({ err: error, peer: name }, 'Failed to add a peer, will retry');
       }
@@ -46,6 +46,6 @@ export class PeerReminder {
 
   forget(node: string): void {
     this.#last.delete(node);
-    this.#told.delete(node);
+    this.#added.delete(node);
   }
 }

@@ -2,20 +2,20 @@ import { isIP } from 'node:net';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import type { DoorPlan } from '../../domain/gateway/config.ts';
+import type { GatewayPlan } from '../../domain/gateway/config.ts';
 import { configuredIssuers } from '../../domain/gateway/issuers.ts';
 import { moduleSettings } from '../../domain/gateway/module.ts';
-import { databaseAccess, doorSigner, signerVolumesFor } from '../../domain/gateway/signer.ts';
+import { databaseAccess, gatewaySigner, signerVolumesFor } from '../../domain/gateway/signer.ts';
 import type { SignerVolumes } from '../../domain/gateway/volumes.ts';
-import { managerOf } from '../../domain/tessera/node-link.ts';
+import { tesseraOf } from '../../domain/tessera/node-link.ts';
 import { regionsOf } from '../../domain/workload/affinity.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeFrame } from '../../domain/workload/node-frame.ts';
 import type { NodeAccess } from './build/network-policy.ts';
 import type { PodPlan } from './build/stateful-set.ts';
 import { externalEndpoint } from './exposure.ts';
-import { carriedSigner, gethImage, type NodeObservation } from './observation.ts';
-import { certificateSecretOf, managersInUse, transactionManagerOf } from './transaction-manager.ts';
+import { gethImage, inPodSigner, type NodeObservation } from './observation.ts';
+import { certificateSecretOf, tesseraEndpointOf, tesserasInUse } from './transaction-manager.ts';
 
 /** Names the PVC that holds the signer's embedded database on a node. */
 export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;
@@ -31,7 +31,7 @@ export function frameOf(observation: Pick<NodeObservation, 'node' | 'signer'>): 
     organization: node.spec.organization,
     environment: node.spec.environment,
     role: node.spec.role,
-    signer: carriedSigner(observation),
+    signer: inPodSigner(observation),
   };
 }
 
@@ -45,10 +45,10 @@ export function accessOf(observation: NodeObservation): NodeAccess {
     })),
     remote: consortium ? remoteMembers(consortium, observation.directory) : { cidrs: [], peers: [] },
     exposed: (node.spec.exposure?.type ?? 'None') !== 'None',
-    managers: managersInUse(observation),
+    tesseras: tesserasInUse(observation),
     tesseraNamespace: tesseraNamespaceOf(consortium, organizationOf(node, consortium)),
-    database: signer && carriedSigner(observation) ? databaseAccess(signer) : undefined,
-    hsm: signer && carriedSigner(observation) ? moduleSettings(signer).egress : [],
+    database: signer && inPodSigner(observation) ? databaseAccess(signer) : undefined,
+    hsm: signer && inPodSigner(observation) ? moduleSettings(signer).egress : [],
   };
 }
 
@@ -72,10 +72,10 @@ function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefi
 }
 
 /** Plans the contents of `door.json`. No finding may block the template. */
-export function doorPlanOf(observation: NodeObservation): DoorPlan {
+export function gatewayPlanOf(observation: NodeObservation): GatewayPlan {
   const { node, genesis, signer, earlierConfigurations: earlier = [] } = observation;
   if (!genesis) throw new Error('the genesis is unknown');
-  const signs = signer && carriedSigner(observation) !== undefined;
+  const signs = signer && inPodSigner(observation) !== undefined;
   const { tracing } = node.spec.rpc;
   return {
     chain: {
@@ -90,19 +90,19 @@ export function doorPlanOf(observation: NodeObservation): DoorPlan {
     tracing: tracing?.enabled
       ? { timeoutSeconds: tracing.timeoutSeconds, concurrency: tracing.concurrency }
       : undefined,
-    signer: signs ? doorSigner(signer) : undefined,
-    transactionManager: transactionManagerOf(node),
+    signer: signs ? gatewaySigner(signer) : undefined,
+    transactionManager: tesseraEndpointOf(node),
   };
 }
 
 /** Plans the node's pod. No finding may block the template. */
-export function podPlanOf(observation: NodeObservation, doorConfigSecret: string): PodPlan {
+export function podPlanOf(observation: NodeObservation, gatewayConfigSecret: string): PodPlan {
   const { node, genesis, operator } = observation;
   const image = gethImage(observation);
   if (!genesis || !image) throw new Error('the genesis or the image is unknown');
   const external = externalEndpoint(observation);
-  const manager = managerOf(node);
-  const transactionManagerSecret = manager && certificateSecretOf(manager, observation);
+  const tessera = tesseraOf(node);
+  const tesseraSecret = tessera && certificateSecretOf(tessera, observation);
   return {
     images: { geth: image, sidecar: operator.sidecarImage },
     chainId: genesis.chainId,
@@ -117,15 +117,15 @@ export function podPlanOf(observation: NodeObservation, doorConfigSecret: string
     verbosity: node.spec.logging.verbosity,
     // geth accepts only an IP address here. A host name appears only in the published enode.
     externalAddress: external.kind === 'known' && isIP(external.host) ? external.host : undefined,
-    transactionManagerUrl: transactionManagerOf(node)?.url,
+    tesseraUrl: tesseraEndpointOf(node)?.url,
     extraArgs: node.spec.extraArgs,
     gcMode: node.spec.gcMode,
     tracing: node.spec.rpc.tracing?.enabled,
-    graphql: carriedSigner(observation) !== undefined,
+    graphql: inPodSigner(observation) !== undefined,
     resources: node.spec.resources as PodPlan['resources'],
-    doorConfigSecret,
-    transactionManagerSecret,
-    transactionManagerTls: observation.certificates?.find(({ secretName }) => secretName === transactionManagerSecret),
+    gatewayConfigSecret,
+    tesseraSecret,
+    tesseraTls: observation.certificates?.find(({ secretName }) => secretName === tesseraSecret),
     signer: signerVolumesOf(observation),
     storage: { ...node.spec.storage, size: String(node.spec.storage.size) },
     adopt: node.spec.adopt,
@@ -137,6 +137,6 @@ export function podPlanOf(observation: NodeObservation, doorConfigSecret: string
 
 function signerVolumesOf(observation: NodeObservation): SignerVolumes | undefined {
   const { node, signer, operator } = observation;
-  if (!signer || !carriedSigner(observation)) return undefined;
+  if (!signer || !inPodSigner(observation)) return undefined;
   return signerVolumesFor(signer, operator.defaultSofthsmImage, embeddedDatabaseClaim(node.metadata.name));
 }

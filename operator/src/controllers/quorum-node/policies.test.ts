@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
-import { doorConfigSecret } from '../../domain/gateway/config.ts';
+import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
-import { doorPlanOf, frameOf, podPlanOf } from './plan.ts';
+import { frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
 
 const policies = [{ name: 'payments', everyone: true, maxValuePerDay: '1000' }];
 
@@ -12,7 +12,7 @@ function template(spec: Record<string, unknown>): string {
     node: quorumNode({ role: 'Member', signerRef: { name: 'alpha-signer' } }, { name: 'alpha-member' }),
     signer: hsmSigner(spec),
   });
-  const secret = doorConfigSecret(frameOf(observation), doorPlanOf(observation));
+  const secret = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation));
   return JSON.stringify([secret, nodeStatefulSet(frameOf(observation), podPlanOf(observation, secret.metadata.name))]);
 }
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import {
@@ -31,7 +31,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { DoorClient, type DoorTarget } from '../../domain/gateway-client/client.ts';
+import { GatewayClient, type GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { inspect, issuedBy } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -44,14 +44,18 @@ const namespace = `${consortium}-alpha`;
 const operatorNamespace = `qn-operator-${unique}`;
 
 /** Stand-in for every pod's gateway, because no pods run on a bare API server. */
-class TestDoors extends DoorClient {
+class TestGateways extends GatewayClient {
   override async status(): Promise<NodeStatus> {
     const time = new Date();
     const blockTime = Math.floor(time.getTime() / 1000);
     const few = fewValidators ? { validators: ['0xa', '0xb'] } : {};
     return nodeStatus({ time: time.toISOString(), blockTime, peerIds: [], ...few });
   }
-  override async consensus(_: DoorTarget, method: ConsensusMethod, [peer]: readonly unknown[] = []): Promise<unknown> {
+  override async consensus(
+    _: GatewayTarget,
+    method: ConsensusMethod,
+    [peer]: readonly unknown[] = [],
+  ): Promise<unknown> {
     calls.push(`${method} ${peer}`);
     if (method === 'istanbul_getValidators') return fewValidators ? ['0xa', '0xb'] : ['0xa', '0xb', '0xc', '0xd'];
     if (method === 'istanbul_status') return { sealerActivity: { '0xa': 2, '0xb': 2, '0xc': 2, '0xd': 2 } };
@@ -62,7 +66,7 @@ class TestDoors extends DoorClient {
 }
 const calls: string[] = [];
 let fewValidators = false;
-const doors = new TestDoors({ credentials: () => undefined });
+const gateways = new TestGateways({ credentials: () => undefined });
 
 let client: KubeClient;
 let operator: TestOperator;
@@ -80,7 +84,7 @@ const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
-function createManager(name: string) {
+function createTessera(name: string) {
   const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
   return client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database: { embedded: {} } }));
 }
@@ -89,8 +93,8 @@ function createManager(name: string) {
  * Stands in for the TesseraNode controller: creates the client CA and marks the TesseraNode Ready.
  * @returns the CA certificate, PEM
  */
-async function managerServes(name: string): Promise<string> {
-  const { certificatePem, keyPem } = await createAuthority({ commonName: `${name} nodes`, now: new Date(), days: 1 });
+async function markTesseraReady(name: string): Promise<string> {
+  const { certificatePem, keyPem } = await createCa({ commonName: `${name} nodes`, now: new Date(), days: 1 });
   await client.create(SECRETS, {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -108,7 +112,7 @@ async function managerServes(name: string): Promise<string> {
   return certificatePem;
 }
 
-async function writesSeen(): Promise<string[]> {
+async function recordedWrites(): Promise<string[]> {
   const entries = await readAuditLog(apiServer().auditLog);
   return writes(entries)
     .filter((entry) => entry.namespace?.startsWith(`${consortium}-`) || entry.name?.startsWith(consortium))
@@ -118,16 +122,16 @@ async function writesSeen(): Promise<string[]> {
 /** Waits for two seconds without writes. */
 async function quiet(): Promise<number> {
   for (let last = -1, attempt = 0; attempt < 15; attempt++) {
-    const { length } = await writesSeen();
+    const { length } = await recordedWrites();
     if (length === last) return length;
     last = length;
     await sleep(2000);
   }
-  throw new Error(`still writing after 30 s: ${(await writesSeen()).slice(-12).join('; ')}`);
+  throw new Error(`still writing after 30 s: ${(await recordedWrites()).slice(-12).join('; ')}`);
 }
 
 const startController = () =>
-  startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors, OTHER_CLUSTER);
+  startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways, OTHER_CLUSTER);
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
@@ -201,9 +205,9 @@ describe('a member with a signer, Tessera and a token issuer', () => {
     await setStatus(HSMSIGNERS, 'pen', { token: { label: 'pen', serial: '0123456789abcdef' }, accounts: [account] });
 
     expect((await becomes('alpha-member', 'TesseraNotFound')).message).toContain('TesseraNode box');
-    await createManager('box');
+    await createTessera('box');
     await becomes('alpha-member', 'TesseraNotReady');
-    const authority = await managerServes('box');
+    const ca = await markTesseraReady('box');
 
     const users = await becomes('alpha-member', 'JwksNotFound');
     expect(users.message).toContain('ConfigMap users-jwks');
@@ -217,10 +221,10 @@ describe('a member with a signer, Tessera and a token issuer', () => {
     await exists(STATEFULSETS, 'alpha-member');
     // The client certificate comes from Tessera's client CA. The node trusts the organization's CA, which issues
     // Tessera's server certificate.
-    const shown = await exists(SECRETS, 'alpha-member-ptm-tls');
-    expect(issuedBy(secretText(shown, 'tls.crt')!, authority)).toBe(true);
+    const clientCertificate = await exists(SECRETS, 'alpha-member-ptm-tls');
+    expect(issuedBy(secretText(clientCertificate, 'tls.crt')!, ca)).toBe(true);
     const organization = (await get(CONFIGMAPS, 'organization-ca'))!.data!['ca.crt']!;
-    expect(secretText(shown, 'ca.crt')).toBe(organization);
+    expect(secretText(clientCertificate, 'ca.crt')).toBe(organization);
   });
 
   it("appears in the validator's list of allowed peers", async () => {
@@ -335,32 +339,32 @@ describe('a member that switches to another Tessera', () => {
     const volumes = (await get(STATEFULSETS, name))?.spec.template.spec.volumes;
     return volumes?.find((volume) => volume.name === 'ptm-tls')?.secret?.secretName;
   };
-  const isTakenBy = async (authority: string, secretName: string) =>
-    issuedBy(secretText(await get(SECRETS, secretName), 'tls.crt') ?? '', authority);
+  const isIssuedBy = async (ca: string, secretName: string) =>
+    issuedBy(secretText(await get(SECRETS, secretName), 'tls.crt') ?? '', ca);
 
   it('keeps its certificate for the previous Tessera only until its pod is replaced', async () => {
-    await createManager('crate');
-    const before = await managerServes('crate');
+    await createTessera('crate');
+    const before = await markTesseraReady('crate');
     await client.create(QUORUMNODES, node(name, { role: 'Member', tesseraRef: { name: 'crate' } }));
     await exists(STATEFULSETS, name);
     const old = (await mounted())!;
     await runPod(name, 'one');
     await becomes(name, 'Serving');
 
-    await createManager('trunk');
+    await createTessera('trunk');
     await client.patch(QUORUMNODES, { namespace, name }, { spec: { tesseraRef: { name: 'trunk' } } });
     await becomes(name, 'TesseraNotReady');
-    const after = await managerServes('trunk');
+    const after = await markTesseraReady('trunk');
     const next = await eventually(async () => {
       const now = await mounted();
       return now === old ? undefined : now;
     }, 'the next pod has a certificate of its own');
-    expect([await isTakenBy(before, old), await isTakenBy(after, next!)]).toEqual([true, true]);
+    expect([await isIssuedBy(before, old), await isIssuedBy(after, next!)]).toEqual([true, true]);
 
     await client.delete(PODS, { namespace, name: `${name}-0` });
     await runPod(name, 'two');
     await eventually(async () => (await get(SECRETS, old)) === undefined, `the unused Secret ${old} is deleted`);
-    expect(await isTakenBy(after, next!)).toBe(true);
+    expect(await isIssuedBy(after, next!)).toBe(true);
   });
 });
 
@@ -379,10 +383,10 @@ describe('a restarted operator', () => {
   it('writes nothing', async () => {
     await quiet();
     await operator.stop();
-    const before = await writesSeen();
+    const before = await recordedWrites();
     operator = await startController();
     await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is watched');
     await quiet();
-    expect((await writesSeen()).slice(before.length)).toEqual([]);
+    expect((await recordedWrites()).slice(before.length)).toEqual([]);
   });
 });

@@ -6,10 +6,10 @@ import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/res
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { DOOR_CONFIG_LABEL } from '../../domain/gateway/config.ts';
-import type { DoorTarget } from '../../domain/gateway-client/client.ts';
-import { type DoorReading, DoorWatch, POLL_MS } from '../../domain/gateway-client/door-watch.ts';
-import { AuthorityMissingError } from '../../domain/pki/certificate.ts';
+import { GATEWAY_CONFIG_LABEL } from '../../domain/gateway/config.ts';
+import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
+import { type GatewayReading, GatewayWatch, POLL_MS } from '../../domain/gateway-client/door-watch.ts';
+import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
@@ -26,9 +26,9 @@ import type { Outcome, ReconcileContext } from '../../runtime/controller.ts';
 import { APPLIED } from '../../runtime/rejected-status.ts';
 import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { lookAtData } from './adoption/adoption.ts';
+import { validateAdoptedData } from './adoption/adoption.ts';
 import {
-  applyGround,
+  applyBaseResources,
   applyPeers,
   applyWorkload,
   createNodeKey,
@@ -38,19 +38,19 @@ import {
 } from './children.ts';
 import { decide, type Finding } from './decide.ts';
 import { Deletion } from './deletion.ts';
-import { copyWish, gather } from './gather.ts';
-import { IntegrityWatch, integrityConditions, integrityNews } from './health-integrity.ts';
-import { untilTold } from './momentary.ts';
+import { copyRequest, gather } from './gather.ts';
+import { IntegrityWatch, integrityConditions, newIntegrityFailures } from './health-integrity.ts';
+import { secondsUntilReport } from './momentary.ts';
 import { type NodeObservation, waitsForTurn } from './observation.ts';
-import { PeerReminder } from './peer-reminder.ts';
+import { PeerConnector } from './peer-reminder.ts';
 import { Rollouts } from './rollout/rollouts.ts';
 import { Stops } from './rollout/stops.ts';
-import { nextLookAtSeat, Seat } from './seat.ts';
+import { ValidatorMembership, voteRequeueSeconds } from './seat.ts';
 import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
 import { TesseraHold } from './tessera-hold.ts';
 
 /** Requeue delays by state, in seconds. */
-const LOOK_AGAIN = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
+const REQUEUE_SECONDS = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
 /** Age up to which a pod counts as starting. */
 const STARTING_MS = 120_000;
 
@@ -71,24 +71,24 @@ const PEERS_ANNOTATION = 'quorum-operator.io/peers';
  */
 export class QuorumNodeReconciler {
   readonly #deps: ControllerDeps;
-  readonly #doors: DoorWatch;
+  readonly #gateways: GatewayWatch;
   readonly #rollouts: Rollouts;
   readonly #stops: Stops;
   readonly #integrity: IntegrityWatch;
-  readonly #peers: PeerReminder;
+  readonly #peers: PeerConnector;
   readonly #deletion: Deletion;
-  readonly #seat: Seat;
+  readonly #membership: ValidatorMembership;
   readonly #hold: TesseraHold;
 
   constructor(deps: ControllerDeps, lock?: ConsortiumLock, removals?: RemovalLock, paired = new PairedStops(deps)) {
     this.#deps = deps;
-    this.#doors = new DoorWatch(deps.doors, deps.now);
+    this.#gateways = new GatewayWatch(deps.gateways, deps.now);
     this.#rollouts = new Rollouts(deps, lock, paired);
     this.#stops = new Stops(deps);
     this.#integrity = new IntegrityWatch(deps);
-    this.#peers = new PeerReminder(deps.doors, deps.now);
+    this.#peers = new PeerConnector(deps.gateways, deps.now);
     this.#deletion = new Deletion(deps, removals);
-    this.#seat = new Seat(deps);
+    this.#membership = new ValidatorMembership(deps);
     this.#hold = new TesseraHold(deps, paired.outages);
   }
 
@@ -96,7 +96,7 @@ export class QuorumNodeReconciler {
     const id = keyString(key);
     const node = this.#deps.informers.of(QUORUMNODES).get(key);
     if (!node) {
-      this.#doors.forget(id);
+      this.#gateways.forget(id);
       this.#rollouts.forget(id);
       this.#stops.forget(id);
       this.#integrity.forget(id);
@@ -116,19 +116,19 @@ export class QuorumNodeReconciler {
     if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
     if (node.spec.suspend) {
       this.#hold.suspend(key);
-      await this.#wake(this.#deps.informers.of(STATEFULSETS).get(key));
+      await this.#scaleUp(this.#deps.informers.of(STATEFULSETS).get(key));
       await rejections.report(suspendedStatus(node, this.#deps.now()), SUSPENDED);
       return { kind: 'done' };
     }
 
     await rejections.attempt(() => this.#deletion.guard(node));
     const prepared = await followNamespace(this.#deps, node.metadata.namespace!);
-    let observation = await gather(this.#deps, node, { door: await this.#readDoor(node), prepared });
+    let observation = await gather(this.#deps, node, { gateway: await this.#readGateway(node), prepared });
     observation = {
       ...observation,
-      adoption: prepared ? await rejections.attempt(() => lookAtData(this.#deps, observation)) : undefined,
-      lastStop: await this.#stops.look(observation),
-      integrity: await this.#integrity.look(observation),
+      adoption: prepared ? await rejections.attempt(() => validateAdoptedData(this.#deps, observation)) : undefined,
+      lastStop: await this.#stops.observe(observation),
+      integrity: await this.#integrity.observe(observation),
     };
     observation = {
       ...observation,
@@ -142,24 +142,26 @@ export class QuorumNodeReconciler {
     if (!findings.some((finding) => finding.blocks === 'children')) {
       ({ observation, findings, renewSeconds } = await this.#apply(observation, rejections, log));
     }
-    if (!observation.stopped) await rejections.attempt(() => this.#wake(observation.statefulSet));
+    if (!observation.stopped) await rejections.attempt(() => this.#scaleUp(observation.statefulSet));
     if (!rejections.interrupted) await rejections.attempt(() => this.#hold.stop(observation));
-    observation = await this.#lookAgainBeforeRestart(observation);
+    observation = await this.#refreshBeforeRestart(observation);
     const decision = await this.#step(observation, findings.length > 0, rejections);
     const serves = verdict(observation, findings, decision);
-    const seat = serves.kind === 'ready' ? await this.#seat.claim(observation, log) : undefined;
-    const result = seat ?? serves;
-    const untold = rejections.first ? 0 : untilTold(node, result, this.#deps.now());
-    if (untold > 0) return { kind: 'requeue', afterSeconds: untold };
+    const vote = serves.kind === 'ready' ? await this.#membership.reconcile(observation, log) : undefined;
+    const result = vote ?? serves;
+    const reportDelay = rejections.first ? 0 : secondsUntilReport(node, result, this.#deps.now());
+    if (reportDelay > 0) return { kind: 'requeue', afterSeconds: reportDelay };
     if (serves.kind === 'ready' && decision.kind === 'none' && !rejections.interrupted)
       await rejections.attempt(() => this.#removeUnused(observation));
-    await this.#tell(observation, { result, serves }, decision, rejections);
+    await this.#writeStatus(observation, { result, serves }, decision, rejections);
     const target = this.#target(node, observation.pod);
-    if (target) await this.#peers.remind(id, observation, target, log);
-    if (observation.heldFor) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.starting };
-    if (seat) return { kind: 'requeue', afterSeconds: nextLookAtSeat(seat) };
-    if (decision.kind === 'restart' && decision.copy) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.stopping };
-    if (['wait', 'drain', 'failed'].includes(decision.kind)) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.turn };
+    if (target) await this.#peers.connectMissing(id, observation, target, log);
+    if (observation.heldFor) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.starting };
+    if (vote) return { kind: 'requeue', afterSeconds: voteRequeueSeconds(vote) };
+    if (decision.kind === 'restart' && decision.copy)
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.stopping };
+    if (['wait', 'drain', 'failed'].includes(decision.kind))
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.turn };
     return this.#next(observation, findings, result, renewSeconds);
   }
 
@@ -180,7 +182,7 @@ export class QuorumNodeReconciler {
     let rejection: Rejection | undefined;
     try {
       const statefulSet = this.#deps.informers.of(STATEFULSETS).get(keyOf(node));
-      if (copyWish(this.#deps, node) === undefined) await this.#wake(statefulSet);
+      if (copyRequest(this.#deps, node) === undefined) await this.#scaleUp(statefulSet);
       await this.#rollouts.leave(node);
     } catch (error) {
       rejection = rejectionOf(error);
@@ -194,7 +196,7 @@ export class QuorumNodeReconciler {
   }
 
   /** Scales a node that was stopped for a copy back to one pod, even if its template cannot be applied. */
-  async #wake(statefulSet: StatefulSet | undefined): Promise<void> {
+  async #scaleUp(statefulSet: StatefulSet | undefined): Promise<void> {
     if (statefulSet?.spec?.replicas !== 0) return;
     const { name, namespace } = statefulSet.metadata;
     await this.#deps.client.patch(STATEFULSETS, { name, namespace: namespace! }, { spec: { replicas: 1 } });
@@ -210,7 +212,7 @@ export class QuorumNodeReconciler {
     let renewSeconds = Number.POSITIVE_INFINITY;
     const identity = await rejections.attempt(() => createNodeKey(deps, observation));
     if (identity) observation = { ...observation, identity };
-    await rejections.attempt(() => applyGround(deps, observation));
+    await rejections.attempt(() => applyBaseResources(deps, observation));
     const findings = decide(observation);
     const isBlocked = () =>
       rejections.interrupted ||
@@ -226,7 +228,7 @@ export class QuorumNodeReconciler {
         ...(certificates ?? []).map((certificate) => secondsUntil(certificate.renewAt, deps.now())),
       );
     } catch (error) {
-      if (!(error instanceof AuthorityMissingError)) throw error;
+      if (!(error instanceof CaMissingError)) throw error;
       observation = { ...observation, certificateProblem: error.message };
       findings.push({
         kind: 'waiting',
@@ -235,7 +237,7 @@ export class QuorumNodeReconciler {
         blocks: 'template',
       });
     }
-    if (await rejections.attempt(() => applyPeers(deps, observation))) await this.#showPeers(observation, log);
+    if (await rejections.attempt(() => applyPeers(deps, observation))) await this.#refreshPeerMount(observation, log);
     const statefulSet = isBlocked() ? undefined : await rejections.attempt(() => applyWorkload(deps, observation));
     if (statefulSet) observation = { ...observation, statefulSet };
     return { observation, findings, renewSeconds };
@@ -244,7 +246,7 @@ export class QuorumNodeReconciler {
   /**
    * Annotates the pod. The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes.
    */
-  async #showPeers(observation: NodeObservation, log: Logger): Promise<void> {
+  async #refreshPeerMount(observation: NodeObservation, log: Logger): Promise<void> {
     const { pod, directory } = observation;
     const { name, namespace } = pod!.metadata;
     const annotations = { [PEERS_ANNOTATION]: shortHash(JSON.stringify([directory, tesseraFiles(observation)])) };
@@ -256,39 +258,39 @@ export class QuorumNodeReconciler {
   }
 
   /** Queries the node's gateway, if its container is running. */
-  async #readDoor(node: QuorumNode, maxAgeMs?: number): Promise<DoorReading | undefined> {
+  async #readGateway(node: QuorumNode, maxAgeMs?: number): Promise<GatewayReading | undefined> {
     const { name, namespace } = node.metadata;
     const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
     const target = this.#target(node, pod);
-    if (!pod || !target || !doorRuns(pod)) return undefined;
+    if (!pod || !target || !gatewayRuns(pod)) return undefined;
     const ready = isTrue(node.status?.conditions, 'Ready') && podIsReady(pod);
     const oldest = maxAgeMs ?? (ready ? POLL_MS.ready : POLL_MS.notReady);
-    return this.#doors.read(`${namespace}/${name}`, pod.metadata.uid!, target, oldest);
+    return this.#gateways.read(`${namespace}/${name}`, pod.metadata.uid!, target, oldest);
   }
 
-  #target(node: QuorumNode, pod: Pod | undefined): DoorTarget | undefined {
+  #target(node: QuorumNode, pod: Pod | undefined): GatewayTarget | undefined {
     const { name, namespace } = node.metadata;
-    const authority = this.#deps.informers
+    const caConfigMap = this.#deps.informers
       .of(CONFIGMAPS)
       .get({ namespace: namespace!, name: objectNames.organizationCa });
-    const caBundle = authority?.data?.['ca.crt'];
+    const caBundle = caConfigMap?.data?.['ca.crt'];
     const address = pod?.status?.podIP;
     if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
   /** Refreshes the gateway reading if a restart is possible, so that the decision does not use a cached state. */
-  async #lookAgainBeforeRestart(observation: NodeObservation): Promise<NodeObservation> {
+  async #refreshBeforeRestart(observation: NodeObservation): Promise<NodeObservation> {
     const { node, pod, statefulSet, cordoned } = observation;
     if (!pod || !statefulSet) return observation;
     const copied = observation.copyFor !== undefined && !observation.stopped;
     const changes = waitsForTurn(observation) || podRevision(statefulSet, pod) === 'outdated';
     if (!changes && cordoned === undefined && !copied) return observation;
-    return { ...observation, door: await this.#readDoor(node, 0) };
+    return { ...observation, gateway: await this.#readGateway(node, 0) };
   }
 
   /** Writes the status and emits events for what changed. */
-  async #tell(
+  async #writeStatus(
     observation: NodeObservation,
     { result, serves }: { readonly result: Verdict; readonly serves: Verdict },
     decision: Rollout,
@@ -301,14 +303,14 @@ export class QuorumNodeReconciler {
     const isVoting = result !== serves && result.kind === 'progressing';
     const shown = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
     const reason = result.reason ?? reasons.Serving;
-    const news = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
+    const changed = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
     // Kubernetes emits its own events for the creation of the first pod.
-    if (shown && news && !(before === undefined && reason === reasons.PodStarting)) {
+    if (shown && changed && !(before === undefined && reason === reasons.PodStarting)) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(node, { type, reason, message: result.message });
     }
-    const told = integrityConditions(observation.integrity ?? {});
-    for (const { reason, message } of integrityNews(node.status?.conditions, told)) {
+    const integrity = integrityConditions(observation.integrity ?? {});
+    for (const { reason, message } of newIntegrityFailures(node.status?.conditions, integrity)) {
       this.#deps.events.event(node, { type: 'Warning', reason, message, action: 'Observe' });
     }
     if (decision.kind === 'restart') {
@@ -323,7 +325,7 @@ export class QuorumNodeReconciler {
     await removeOldConfigurations(this.#deps, {
       namespace: namespace!,
       name,
-      label: DOOR_CONFIG_LABEL,
+      label: GATEWAY_CONFIG_LABEL,
       value: 'door',
     });
     await removeOldCertificates(this.#deps, observation);
@@ -332,24 +334,25 @@ export class QuorumNodeReconciler {
   #next(observation: NodeObservation, findings: readonly Finding[], result: Verdict, renewSeconds: number): Outcome {
     if (findings.some(({ reason }) => reason === reasons.JwksNotFound || reason === reasons.JwksInvalid)) {
       // Poll, because watching users' ConfigMaps would need permission to read all of them.
-      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.missingKeys };
     }
     // Poll, because the adoption Job's pod lacks the node's labels, and a refusing Job is recreated after a minute.
     if (findings.some(({ reason }) => DATA_REASONS.has(reason)))
-      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.missingKeys };
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.missingKeys };
     // Poll, because a key restored from a backup may lack the operator's labels and trigger no watch.
     if (findings.some(({ reason }) => reason === reasons.KeyLost || reason === reasons.KeyInvalid))
-      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.notReady };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
-    if (result.kind === 'ready') return { kind: 'requeue', afterSeconds: Math.min(LOOK_AGAIN.ready, renewSeconds) };
-    if (!observation.pod) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.ready };
+    if (result.kind === 'ready')
+      return { kind: 'requeue', afterSeconds: Math.min(REQUEUE_SECONDS.ready, renewSeconds) };
+    if (!observation.pod) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.ready };
     const created = Date.parse(observation.pod.metadata.creationTimestamp ?? '');
     const starting = this.#deps.now().getTime() - created < STARTING_MS;
-    return { kind: 'requeue', afterSeconds: starting ? LOOK_AGAIN.starting : LOOK_AGAIN.notReady };
+    return { kind: 'requeue', afterSeconds: starting ? REQUEUE_SECONDS.starting : REQUEUE_SECONDS.notReady };
   }
 }
 
-function doorRuns(pod: Pod): boolean {
+function gatewayRuns(pod: Pod): boolean {
   const statuses = pod.status?.initContainerStatuses ?? [];
   return statuses.some((container) => container.name === 'door' && container.state?.running !== undefined);
 }

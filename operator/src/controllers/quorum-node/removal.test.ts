@@ -104,9 +104,9 @@ describe('the confirm-removal annotation', () => {
     ['alpha-validator', 'none'],
     ['true', 'none'],
     ['force', 'without-vote'],
-  ])('%s means %s', (word, expected) => {
+  ])('%s means %s', (value, expected) => {
     const annotations: Record<string, string> =
-      word === undefined ? {} : { 'quorum-operator.io/confirm-removal': word };
+      value === undefined ? {} : { 'quorum-operator.io/confirm-removal': value };
     expect(confirmationOf({ metadata: { name: 'delta-validator', annotations } })).toBe(expected);
   });
 });

@@ -14,9 +14,9 @@ export type Confirmation = 'none' | 'below-four' | 'without-vote';
 export function confirmationOf(node: {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
 }): Confirmation {
-  const word = node.metadata.annotations?.[CONFIRM_REMOVAL_ANNOTATION];
-  if (word === FORCE) return 'without-vote';
-  return word === node.metadata.name ? 'below-four' : 'none';
+  const value = node.metadata.annotations?.[CONFIRM_REMOVAL_ANNOTATION];
+  if (value === FORCE) return 'without-vote';
+  return value === node.metadata.name ? 'below-four' : 'none';
 }
 
 export interface RemovalInput {
@@ -42,7 +42,7 @@ export type Removal =
   | { readonly kind: 'wait' | 'stalled'; readonly reason: Reason; readonly message: string };
 
 /** Decides the removals that need no vote. Returns undefined if the validators must vote. */
-export function removalUnasked(
+export function removalWithoutVote(
   input: Pick<RemovalInput, 'consortiumLives' | 'ran' | 'confirmation'>,
 ): Extract<Removal, { kind: 'release' }> | undefined {
   const release = (reason: Reason, message: string, warning = false) =>
@@ -71,14 +71,14 @@ export function removalUnasked(
 /** Decides whether a deleted validator may be released, or what it waits for. */
 export function removal(input: RemovalInput): Removal {
   const { ballot } = input;
-  const without = removalUnasked(input);
+  const without = removalWithoutVote(input);
   if (without) return without;
   const wait = (reason: Reason, message: string): Removal => ({ kind: 'wait', reason, message });
   if (input.lockedOut) {
     return wait(reasons.RemovalWaiting, 'Another validator is being voted out. Validators are removed one at a time.');
   }
-  const annotate = (word: string) =>
-    `kubectl annotate quorumnode ${input.name} -n ${input.namespace} ${CONFIRM_REMOVAL_ANNOTATION}=${word} --overwrite`;
+  const annotate = (value: string) =>
+    `kubectl annotate quorumnode ${input.name} -n ${input.namespace} ${CONFIRM_REMOVAL_ANNOTATION}=${value} --overwrite`;
   if (!ballot || ballot.kind === 'unknown') {
     return wait(
       reasons.VotersUnreachable,
@@ -113,7 +113,7 @@ export function removal(input: RemovalInput): Removal {
 function blocked(
   { name }: RemovalInput,
   ballot: Extract<Decision, { kind: 'blocked' }>,
-  annotate: (word: string) => string,
+  annotate: (value: string) => string,
 ): Removal {
   const left = ballot.set.length - 1;
   switch (ballot.why) {

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { demoConsortium, NOW, observeServing, quorumNode } from '../../../test/quorum-node/testing.ts';
 import type { Decision } from '../../domain/voting/decide.ts';
 import type { NodeObservation } from './observation.ts';
-import { nextLookAtSeat, seatGoal, seatVerdict } from './seat.ts';
+import { membershipGoal, membershipVerdict, voteRequeueSeconds } from './seat.ts';
 
-const elsewhere = [{ organization: 'bravo', node: 'bravo-validator' }];
+const otherValidators = [{ organization: 'bravo', node: 'bravo-validator' }];
 
 function serving(change: {
   seated: boolean;
@@ -19,7 +19,7 @@ function serving(change: {
     ...quorumNode({ role }),
     status: { conditions: [ready], ...(address ? { address: `0x${'1'.repeat(40)}` } : {}) },
   };
-  const consortium = demoConsortium(declared ? {} : { validators: elsewhere });
+  const consortium = demoConsortium(declared ? {} : { validators: otherValidators });
   return observeServing({ node, consortium }, { isValidator: seated });
 }
 
@@ -42,7 +42,7 @@ describe('the voting goal', () => {
     ['is none for a member', { seated: false, role: 'Member' }, undefined],
     ['is none until the address is known', { seated: false, address: false }, undefined],
   ])('%s', (_, change, expected) => {
-    expect(seatGoal(serving(change))).toBe(expected);
+    expect(membershipGoal(serving(change))).toBe(expected);
   });
 });
 
@@ -58,28 +58,28 @@ describe('the verdict during a vote', () => {
   });
 
   it('is absent once the vote is done', () => {
-    expect(seatVerdict({ kind: 'done', set: [] }, 'in', organizations, node)).toBeUndefined();
+    expect(membershipVerdict({ kind: 'done', set: [] }, 'in', organizations, node)).toBeUndefined();
   });
 
   it('names voters by organization, and unknown voters by address', () => {
-    expect(seatVerdict(vote(['0xa']), 'in', organizations, node)).toMatchObject({
+    expect(membershipVerdict(vote(['0xa']), 'in', organizations, node)).toMatchObject({
       kind: 'progressing',
       reason: 'VotesMissing',
       message: expect.stringMatching(/1 vote \(alpha\), 2 .* 0xb\b/),
     });
-    expect(seatVerdict(vote(['0xa', '0xb']), 'in', organizations, node)).toMatchObject({ reason: 'VotingIn' });
+    expect(membershipVerdict(vote(['0xa', '0xb']), 'in', organizations, node)).toMatchObject({ reason: 'VotingIn' });
   });
 
   it('is polled less often while confirmation is needed than during voting', () => {
     const blocked: Decision = { kind: 'blocked', why: 'below-four', set: ['0xa', '0xb'], discard: [] };
-    const next = (decision: Decision) => nextLookAtSeat(seatVerdict(decision, 'in', organizations, node)!);
+    const next = (decision: Decision) => voteRequeueSeconds(membershipVerdict(decision, 'in', organizations, node)!);
     expect(next(blocked)).toBeGreaterThan(next(vote(['0xa', '0xb'])));
   });
 
   it('asks for confirmation with a kubectl command when the set would have fewer than four validators', () => {
     const blocked: Decision = { kind: 'blocked', why: 'below-four', set: ['0xa', '0xb'], discard: [] };
     const { name, namespace } = node.metadata;
-    expect(seatVerdict(blocked, 'in', organizations, node)).toMatchObject({
+    expect(membershipVerdict(blocked, 'in', organizations, node)).toMatchObject({
       kind: 'stalled',
       reason: 'JoiningNeedsConfirmation',
       message: expect.stringMatching(

@@ -16,7 +16,7 @@ import { isDeclaredValidator, type NodeObservation } from './observation.ts';
 /**
  * Returns the requeue delay during a vote, in seconds. A confirmation changes the node and triggers a reconcile anyway.
  */
-export function nextLookAtSeat({ kind }: Verdict): number {
+export function voteRequeueSeconds({ kind }: Verdict): number {
   return kind === 'stalled' ? 15 : 3;
 }
 
@@ -29,21 +29,21 @@ const UNDER_WAY: readonly string[] = [
 ];
 
 /** Returns the vote needed to match the spec for a serving node, or undefined if there is none. */
-export function seatGoal(
-  observation: Pick<NodeObservation, 'node' | 'consortium' | 'door'>,
+export function membershipGoal(
+  observation: Pick<NodeObservation, 'node' | 'consortium' | 'gateway'>,
 ): Ballot['goal'] | undefined {
-  const { node, door } = observation;
-  const seated = door?.status?.isValidator;
-  if (seated === undefined || !node.status?.address) return undefined;
+  const { node, gateway } = observation;
+  const inSet = gateway?.status?.isValidator;
+  if (inSet === undefined || !node.status?.address) return undefined;
   const before = getCondition(node.status.conditions, 'Ready')?.reason;
   const underWay = UNDER_WAY.includes(before ?? '');
   const declared = isDeclaredValidator(observation) && node.spec.role === 'Validator';
-  if (declared && (!seated || underWay)) return 'in';
+  if (declared && (!inSet || underWay)) return 'in';
   return underWay ? 'withdrawn' : undefined;
 }
 
 /** Converts the state of a vote to the node's Ready verdict. Returns undefined once the vote is done. */
-export function seatVerdict(
+export function membershipVerdict(
   decision: Decision,
   goal: Ballot['goal'],
   organizations: ReadonlyMap<string, string>,
@@ -74,7 +74,7 @@ export function seatVerdict(
 }
 
 /** Votes a declared validator into the validator set. Joining removes no validator, so it needs no lock. */
-export class Seat {
+export class ValidatorMembership {
   readonly #deps: ControllerDeps;
 
   constructor(deps: ControllerDeps) {
@@ -82,20 +82,20 @@ export class Seat {
   }
 
   /** Takes one voting step for a serving node, which has peers and recent blocks. */
-  async claim({ node, consortium, door }: NodeObservation, log: Logger): Promise<Verdict | undefined> {
-    const goal = seatGoal({ node, consortium, door });
+  async reconcile({ node, consortium, gateway }: NodeObservation, log: Logger): Promise<Verdict | undefined> {
+    const goal = membershipGoal({ node, consortium, gateway });
     const subject = node.status?.address;
     if (!goal || !subject) return undefined;
-    const { informers, doors } = this.#deps;
+    const { informers, gateways } = this.#deps;
     const nodes = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
     const voters = votingNodes(informers, nodes);
     const { name, annotations } = node.metadata;
     const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;
-    const decision = await takeVote(doors, { subject, goal, confirmed, voters }, log);
+    const decision = await takeVote(gateways, { subject, goal, confirmed, voters }, log);
     if (decision.kind === 'done' && goal === 'in') {
       const message = `The node was voted in. The validator set now has ${decision.set.length} validators.`;
       this.#deps.events.event(node, { type: 'Normal', reason: reasons.VotedIn, message, action: 'Vote' });
     }
-    return seatVerdict(decision, goal, organizationsByAddress(this.#deps, node), node);
+    return membershipVerdict(decision, goal, organizationsByAddress(this.#deps, node), node);
   }
 }

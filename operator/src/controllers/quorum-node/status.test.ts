@@ -19,9 +19,9 @@ import type { NodeObservation } from './observation.ts';
 import { status, suspendedStatus, verdict } from './status.ts';
 
 const none: Rollout = { kind: 'none' };
-const judge = (observation: NodeObservation, rollout: Rollout = none) =>
+const verdictOf = (observation: NodeObservation, rollout: Rollout = none) =>
   verdict(observation, decide(observation), rollout);
-const tell = (observation: NodeObservation) => status(observation, judge(observation), NOW);
+const statusOf = (observation: NodeObservation) => status(observation, verdictOf(observation), NOW);
 const condition = (of: QuorumNodeStatus, type: string) => getCondition(of.conditions, type);
 const waiting = (reason: string) => ({ state: { waiting: { reason } } });
 const lost = { ...waiting('CrashLoopBackOff'), lastState: { terminated: { exitCode: 112 } } };
@@ -42,7 +42,7 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
   ['has lost Tessera', starting({ pod: pod({ ready: false, geth: lost }) }), none, 'failing', 'TransactionManagerLost'],
   [
     'has an unreachable gateway',
-    starting({ pod: pod(), door: { at: NOW, error: 'no route' } }),
+    starting({ pod: pod(), gateway: { at: NOW, error: 'no route' } }),
     none,
     'progressing',
     'DoorUnreachable',
@@ -81,7 +81,7 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
 
 describe('the Ready verdict', () => {
   it.each(cases)('has the expected kind and reason for a node that %s', (_, observation, rollout, kind, reason) => {
-    expect(judge(observation, rollout)).toMatchObject({ kind, reason });
+    expect(verdictOf(observation, rollout)).toMatchObject({ kind, reason });
   });
 });
 
@@ -90,13 +90,13 @@ describe('block freshness with a 2 s period and a 3 s round timeout', () => {
     [11, 'ready'],
     [13, 'progressing'],
   ])('at a block age of %i s the node is %s', (age, kind) => {
-    expect(judge(observeServing({}, { blockTime: NOW.getTime() / 1000 - age })).kind).toBe(kind);
+    expect(verdictOf(observeServing({}, { blockTime: NOW.getTime() / 1000 - age })).kind).toBe(kind);
   });
 });
 
 describe('status', () => {
   it("reports the node's peers, last block, image, version and enode", () => {
-    expect(tell(observeServing())).toMatchObject({
+    expect(statusOf(observeServing())).toMatchObject({
       observedGeneration: 1,
       peers: 3,
       validator: true,
@@ -105,7 +105,7 @@ describe('status', () => {
       digest: `sha256:${'c'.repeat(64)}`,
       clientVersion: 'Geth/v1.10.3-stable(quorum-v24.4.1)',
     });
-    expect(tell(observeServing()).enode).toMatch(/^enode:\/\/[0-9a-f]{128}@10\.96\.0\.1:30303\?discport=0$/);
+    expect(statusOf(observeServing()).enode).toMatch(/^enode:\/\/[0-9a-f]{128}@10\.96\.0\.1:30303\?discport=0$/);
   });
 
   it.each([
@@ -115,17 +115,17 @@ describe('status', () => {
     ['InValidatorSet', 'False', { isValidator: false }],
     ['Sealing', 'True', {}],
     ['Sealing', 'False', { blockTime: 0 }],
-  ])('has condition %s=%s', (type, value, says) => {
-    expect(condition(tell(observeServing({}, says)), type)?.status).toBe(value);
+  ])('has condition %s=%s', (type, value, gatewayStatus) => {
+    expect(condition(statusOf(observeServing({}, gatewayStatus)), type)?.status).toBe(value);
   });
 
   it('has condition TesseraReachable only for a node with a Tessera', () => {
     const node = quorumNode({ role: 'Member', tesseraRef: { name: 'alpha-tessera' } });
-    expect(condition(tell(observeServing()), 'TesseraReachable')).toBeUndefined();
-    expect(condition(tell(observeServing({ node, tessera: tesseraNode(true) })), 'TesseraReachable')?.status).toBe(
+    expect(condition(statusOf(observeServing()), 'TesseraReachable')).toBeUndefined();
+    expect(condition(statusOf(observeServing({ node, tessera: tesseraNode(true) })), 'TesseraReachable')?.status).toBe(
       'True',
     );
-    expect(condition(tell(observeServing({ node, tessera: tesseraNode(false) })), 'TesseraReachable')?.status).toBe(
+    expect(condition(statusOf(observeServing({ node, tessera: tesseraNode(false) })), 'TesseraReachable')?.status).toBe(
       'False',
     );
   });
@@ -134,53 +134,55 @@ describe('status', () => {
     const failed = { template: 't', images: 'i' };
     const rollout = { phase: 'Failed' as const, since: '2026-03-01T11:00:00Z', message: 'It was late.', failed };
     const observation = observeServing({ node: { ...quorumNode(), status: { rollout } as QuorumNodeStatus } });
-    const seat = { kind: 'stalled', reason: 'JoiningNeedsConfirmation', message: 'It waits for a word.' } as const;
-    const told = status(observation, seat, NOW, none, judge(observation));
-    expect(condition(told, 'Ready')).toMatchObject({ status: 'False', reason: seat.reason });
-    expect(told.rollout).toMatchObject({ phase: 'Complete', message: '' });
-    expect(told.rollout).not.toHaveProperty('failed');
+    const vote = { kind: 'stalled', reason: 'JoiningNeedsConfirmation', message: 'It waits for a word.' } as const;
+    const reported = status(observation, vote, NOW, none, verdictOf(observation));
+    expect(condition(reported, 'Ready')).toMatchObject({ status: 'False', reason: vote.reason });
+    expect(reported.rollout).toMatchObject({ phase: 'Complete', message: '' });
+    expect(reported.rollout).not.toHaveProperty('failed');
   });
 
-  const later = (seconds: number, previous: QuorumNodeStatus, says = {}) => {
+  const later = (seconds: number, previous: QuorumNodeStatus, gatewayStatus = {}) => {
     const time = NOW.getTime() + seconds * 1000;
-    const door = {
+    const gateway = {
       at: new Date(time),
       status: nodeStatus({
         time: new Date(time).toISOString(),
         blockNumber: 1000 + seconds,
         blockTime: time / 1000,
-        ...says,
+        ...gatewayStatus,
       }),
     };
-    return tell(observeServing({ node: { ...quorumNode(), status: previous }, door }));
+    return statusOf(observeServing({ node: { ...quorumNode(), status: previous }, gateway }));
   };
 
   it('writes the last block once a minute', () => {
-    const first = tell(observeServing());
+    const first = statusOf(observeServing());
     expect(later(30, first)).toEqual(first);
     expect(later(90, first).lastBlock?.number).toBe(1090);
   });
 
   it('writes the last block when readiness changes', () => {
-    expect(later(30, tell(observeServing()), { peers: 0 }).lastBlock?.number).toBe(1030);
+    expect(later(30, statusOf(observeServing()), { peers: 0 }).lastBlock?.number).toBe(1030);
   });
 
   it('updates the last block immediately while the node is catching up', () => {
     const behind = (block: number) => ({ blockNumber: 1000 + block, blockTime: NOW.getTime() / 1000 + block });
-    const catchingUp = later(300, tell(observeServing()), behind(10));
+    const catchingUp = later(300, statusOf(observeServing()), behind(10));
     expect(later(305, catchingUp, behind(20)).lastBlock?.number).toBe(1020);
   });
 
   it('turns conditions Unknown and keeps the last values when the gateway is unreachable', () => {
-    const first = tell(observeServing());
-    const next = tell(observeServing({ node: { ...quorumNode(), status: first }, door: { at: NOW, error: 'gone' } }));
+    const first = statusOf(observeServing());
+    const next = statusOf(
+      observeServing({ node: { ...quorumNode(), status: first }, gateway: { at: NOW, error: 'gone' } }),
+    );
     expect(condition(next, 'Sealing')?.status).toBe('Unknown');
     expect(next).toMatchObject({ peers: 3, clientVersion: first.clientVersion });
   });
 
   it('keeps the address of a lost key and reports KeyLost', () => {
-    const known = tell(observeServing());
-    const after = tell(observeServing({ node: { ...quorumNode(), status: known }, identity: undefined }));
+    const known = statusOf(observeServing());
+    const after = statusOf(observeServing({ node: { ...quorumNode(), status: known }, identity: undefined }));
     expect(after.address).toBe(known.address);
     expect(condition(after, 'Stalled')?.reason).toBe('KeyLost');
   });
@@ -188,7 +190,7 @@ describe('status', () => {
 
 describe('a suspended node', () => {
   it('is not Ready with reason Suspended, and keeps its address and enode', () => {
-    const before = tell(observeServing());
+    const before = statusOf(observeServing());
     const node = { ...quorumNode({ suspend: true }, { generation: 2 }), status: before };
     const suspended = suspendedStatus(node, NOW);
     expect(condition(suspended, 'Ready')).toMatchObject({ status: 'False', reason: 'Suspended' });
@@ -198,7 +200,7 @@ describe('a suspended node', () => {
 });
 
 it('a validator without DNS reports it and stays Ready', () => {
-  const result = tell(observeServing({}, { dns: { reachable: false, servers: ['10.96.0.10'] } }));
+  const result = statusOf(observeServing({}, { dns: { reachable: false, servers: ['10.96.0.10'] } }));
   expect(condition(result, 'DnsReachable')).toMatchObject({ status: 'False', reason: 'DnsUnreachable' });
   expect(condition(result, 'Ready')?.status).toBe('True');
 });
@@ -210,7 +212,12 @@ describe('a crash loop', () => {
   const refused = 'connect ECONNREFUSED 127.0.0.1:8545';
   const gethSilent = { at: NOW, status: nodeStatus({ reachable: false, upstreamError: refused }) };
 
-  function crashing(name: string, state: object, change: object = {}, door: NodeObservation['door'] = gethSilent) {
+  function crashing(
+    name: string,
+    state: object,
+    change: object = {},
+    gateway: NodeObservation['gateway'] = gethSilent,
+  ) {
     const crashed = {
       name,
       ready: name === 'geth' && 'running' in state,
@@ -222,13 +229,13 @@ describe('a crash loop', () => {
     const live = pod({ ready: false, ...(name === 'geth' && { geth: crashed }) });
     const done = { name: 'data-copy', restartCount: 2, state: { terminated: { exitCode: 0 } } };
     live.status!.initContainerStatuses = partial<ContainerStatus[]>(name === 'geth' ? [done] : [done, crashed]);
-    return observeServing({ pod: live, door });
+    return observeServing({ pod: live, gateway });
   }
 
   it.each(['geth', 'door', 'genesis-init'])('of %s has the same message in every phase', (name) => {
-    const door = name === 'geth' ? gethSilent : { at: NOW, error: refused };
+    const gateway = name === 'geth' ? gethSilent : { at: NOW, error: refused };
     for (const state of phases) {
-      expect(judge(crashing(name, state, {}, door))).toEqual({
+      expect(verdictOf(crashing(name, state, {}, gateway))).toEqual({
         kind: 'failing',
         reason: 'ContainerFailing',
         message: expect.stringMatching(
@@ -244,20 +251,20 @@ describe('a crash loop', () => {
     [{ exitCode: 2 }, 'kubectl logs alpha-validator-0 -n demo-alpha -c geth --previous'],
     [{ exitCode: 112 }, /code 112.*Tessera/],
   ])('explains the exit %j', (terminated, expected) => {
-    expect(judge(crashing('geth', running, { lastState: { terminated } })).message).toMatch(expected);
+    expect(verdictOf(crashing('geth', running, { lastState: { terminated } })).message).toMatch(expected);
   });
 
   it('is not reported after a single exit, though the error is', () => {
-    expect(judge(crashing('geth', running, { restartCount: 1 }))).toMatchObject({
+    expect(verdictOf(crashing('geth', running, { restartCount: 1 }))).toMatchObject({
       reason: 'PodStarting',
       message: expect.stringMatching(/restarting.*code 1: Fatal/),
     });
   });
 
   it('is not reported once the container responds or the pod has been ready since', () => {
-    expect(judge(crashing('door', running)).reason).toBe('NodeUnreachable');
+    expect(verdictOf(crashing('door', running)).reason).toBe('NodeUnreachable');
     const later = crashing('geth', running);
     later.pod!.status!.conditions![0]!.lastTransitionTime = '2026-03-01T13:00:00Z';
-    expect(judge(later).reason).toBe('NodeUnreachable');
+    expect(verdictOf(later).reason).toBe('NodeUnreachable');
   });
 });

@@ -23,7 +23,7 @@ import { startedAt } from './rollout/stops.ts';
 export const LAST_BLOCK_SECONDS = 60;
 
 /** geth's exit code when Tessera is unreachable. */
-const TRANSACTION_MANAGER_LOST = 112;
+const TESSERA_LOST = 112;
 
 export const SUSPENDED: Verdict = {
   kind: 'suspended',
@@ -59,20 +59,20 @@ export function verdict(observation: NodeObservation, findings: readonly Finding
   const needsDns = observation.node.spec.tesseraRef !== undefined && pod?.kind === 'failing';
   return (
     (needsDns ? blameDns(pod, dnsOf(observation)) : pod) ??
-    doorVerdict(observation) ??
+    gatewayVerdict(observation) ??
     rolloutVerdict(rollout) ??
     serving(observation)
   );
 }
 
-function dnsOf({ node, pod, door }: NodeObservation): DnsCondition[] {
-  return dnsCondition(node.status?.conditions, pod ? [{ pod: pod.metadata.name, dns: door?.status?.dns }] : []);
+function dnsOf({ node, pod, gateway }: NodeObservation): DnsCondition[] {
+  return dnsCondition(node.status?.conditions, pod ? [{ pod: pod.metadata.name, dns: gateway?.status?.dns }] : []);
 }
 
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
 const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
 
-function podVerdict({ node, pod, door }: NodeObservation): Verdict | undefined {
+function podVerdict({ node, pod, gateway }: NodeObservation): Verdict | undefined {
   if (!pod) return progressing(reasons.PodStarting, `Pod ${node.metadata.name}-0 is being created.`);
   if (pod.metadata.deletionTimestamp) {
     return progressing(
@@ -84,9 +84,9 @@ function podVerdict({ node, pod, door }: NodeObservation): Verdict | undefined {
   if (trouble?.kind === 'unschedulable') {
     return failing(reasons.PodUnschedulable, `Pod ${pod.metadata.name} cannot be scheduled: ${trouble.message}`);
   }
-  const crash = crashOf(pod, door?.status ? { door: true, geth: door.status.reachable } : {});
+  const crash = crashOf(pod, gateway?.status ? { door: true, geth: gateway.status.reachable } : {});
   const fault = trouble ?? (crash?.repeats ? crash : undefined);
-  if (fault?.container === 'geth' && fault.exitCode === TRANSACTION_MANAGER_LOST) {
+  if (fault?.container === 'geth' && fault.exitCode === TESSERA_LOST) {
     return failing(
       reasons.TransactionManagerLost,
       `geth exited with code 112 because Tessera did not answer. Check TesseraNode ${node.spec.tesseraRef?.name ?? ''}.`,
@@ -96,12 +96,12 @@ function podVerdict({ node, pod, door }: NodeObservation): Verdict | undefined {
   return crash && progressing(reasons.PodStarting, `Pod ${pod.metadata.name}, ${crash.message}`);
 }
 
-function doorVerdict(observation: NodeObservation): Verdict | undefined {
-  const { pod, door, consortium } = observation;
-  const status = door?.status;
+function gatewayVerdict(observation: NodeObservation): Verdict | undefined {
+  const { pod, gateway, consortium } = observation;
+  const status = gateway?.status;
   if (!status) {
     if (!podIsReady(pod!)) return progressing(reasons.PodStarting, `Pod ${pod!.metadata.name} is starting.`);
-    return progressing(reasons.DoorUnreachable, door?.error ?? 'The gateway has not been queried yet.');
+    return progressing(reasons.DoorUnreachable, gateway?.error ?? 'The gateway has not been queried yet.');
   }
   if (!status.reachable) {
     return progressing(
@@ -162,8 +162,8 @@ function rolloutVerdict(rollout: Rollout): Verdict | undefined {
   return progressing(reasons.RolloutUnderway, rollout.message ?? 'The pod is being replaced.');
 }
 
-function serving({ node, door }: NodeObservation): Verdict {
-  const peers = door?.status?.peers ?? 0;
+function serving({ node, gateway }: NodeObservation): Verdict {
+  const peers = gateway?.status?.peers ?? 0;
   return {
     kind: 'ready',
     reason: reasons.Serving,
@@ -184,12 +184,12 @@ export function status(
   serves: Verdict = result,
   rejected = false,
 ): QuorumNodeStatus {
-  const { node, identity, peerService, door, pod } = observation;
+  const { node, identity, peerService, gateway, pod } = observation;
   const generation = node.metadata.generation ?? 0;
   const previous = node.status;
   const address = peerService?.spec?.clusterIP;
   const external = externalEndpoint(observation);
-  const seen = door?.status?.reachable ? door.status : undefined;
+  const observed = gateway?.status?.reachable ? gateway.status : undefined;
   let conditions = previous?.conditions ?? [];
   for (const condition of [
     ...domainConditions(observation),
@@ -216,13 +216,13 @@ export function status(
       enode: identity && address ? enodeUrl(identity.publicKey, address) : previous?.enode,
       externalEnode:
         identity && external.kind === 'known' ? enodeUrl(identity.publicKey, external.host, external.port) : undefined,
-      peers: seen?.peers ?? previous?.peers,
-      validator: seen?.isValidator ?? previous?.validator,
+      peers: observed?.peers ?? previous?.peers,
+      validator: observed?.isValidator ?? previous?.validator,
       lastBlock: lastBlock(observation, result.kind === 'ready' && !rejected),
       image: running.image ?? previous?.image,
       digest: running.digest ?? previous?.digest,
-      clientVersion: seen?.clientVersion ?? previous?.clientVersion,
-      genesisHash: seen?.genesisHash ?? previous?.genesisHash,
+      clientVersion: observed?.clientVersion ?? previous?.clientVersion,
+      genesisHash: observed?.genesisHash ?? previous?.genesisHash,
       requestedGenesis: requestedGenesis(observation),
       configHash: configHash(observation),
       adoption: adoptionRecord(observation),
@@ -258,14 +258,17 @@ function certificateCondition({ node, certificates, certificateProblem }: NodeOb
  * or halted node it is always current, so that users can compare heights.
  */
 function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStatus['lastBlock'] {
-  const { node, door } = observation;
+  const { node, gateway } = observation;
   const previous = node.status?.lastBlock;
-  const seen = door?.status;
-  if (seen?.blockNumber === undefined || seen.blockTime === undefined) return previous;
+  const observed = gateway?.status;
+  if (observed?.blockNumber === undefined || observed.blockTime === undefined) return previous;
   const wasReady = isTrue(node.status?.conditions, 'Ready');
-  const age = previous ? seen.blockTime - Date.parse(previous.time) / 1000 : Number.POSITIVE_INFINITY;
+  const age = previous ? observed.blockTime - Date.parse(previous.time) / 1000 : Number.POSITIVE_INFINITY;
   if (previous && isFresh(observation) && ready === wasReady && age < LAST_BLOCK_SECONDS && age >= 0) return previous;
-  return { number: seen.blockNumber, time: new Date(seen.blockTime * 1000).toISOString().replace('.000Z', 'Z') };
+  return {
+    number: observed.blockNumber,
+    time: new Date(observed.blockTime * 1000).toISOString().replace('.000Z', 'Z'),
+  };
 }
 
 /** Builds condition DataAdopted for a node with `spec.adopt`. */
@@ -281,7 +284,7 @@ function dataCondition({ adoption }: NodeObservation): Domain[] {
 type Domain = Omit<NewCondition, 'observedGeneration'>;
 
 function domainConditions(observation: NodeObservation): Domain[] {
-  const seen = observation.door?.status?.reachable ? observation.door.status : undefined;
+  const observed = observation.gateway?.status?.reachable ? observation.gateway.status : undefined;
   const conditions: Domain[] = [];
   const known = (type: string) =>
     (observation.node.status?.conditions ?? []).some((condition) => condition.type === type);
@@ -294,7 +297,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
   const expected = expectedPeers(observation).length;
   add(
     'PeersConnected',
-    seen && (expected === 0 || (seen.peers ?? 0) > 0),
+    observed && (expected === 0 || (observed.peers ?? 0) > 0),
     [
       reasons.Connected,
       expected === 0 ? 'No other node is known.' : `At least one of ${expected} other nodes is connected.`,
@@ -303,15 +306,15 @@ function domainConditions(observation: NodeObservation): Domain[] {
   );
   add(
     'InValidatorSet',
-    seen?.isValidator,
+    observed?.isValidator,
     [reasons.InSet, 'This node is in the validator set.'],
     [reasons.NotInSet, 'This node is not in the validator set.'],
   );
   add(
     'Sealing',
-    seen && isFresh(observation) && !proposesNothing(observation),
+    observed && isFresh(observation) && !proposesNothing(observation),
     [reasons.RecentBlocks, 'New blocks are arriving.'],
-    seen && isFresh(observation)
+    observed && isFresh(observation)
       ? [reasons.NotProposing, 'New blocks are arriving, but this validator is not proposing any.']
       : [reasons.BlocksStale, 'No new block has arrived within the expected time.'],
   );

@@ -3,9 +3,9 @@ import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { gethRuns } from '../../domain/rollout/others.ts';
-import { FOUND_MS } from '../../domain/rollout/paired-stops.ts';
+import { ENDPOINT_PROPAGATION_MS } from '../../domain/rollout/paired-stops.ts';
 import type { TesseraOutages } from '../../domain/rollout/tessera-outages.ts';
-import type { TransactionManager } from '../../domain/tessera/node-link.ts';
+import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { isServing, isUnchangedForLong, podsOf } from '../../domain/tessera/pod-state.ts';
 import { readySince } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -14,7 +14,7 @@ import { HOLD_FILE, WAIT_FOR_TESSERA } from './build/geth-containers.ts';
 import type { Finding } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { pausedBy } from './rollout/rollouts.ts';
-import { managerIn } from './transaction-manager.ts';
+import { tesseraIn } from './transaction-manager.ts';
 
 type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 
@@ -44,9 +44,9 @@ export class TesseraHold {
   }
 
   /** @returns the Tessera that geth must wait for, if any */
-  decide(observation: NodeObservation, findings: readonly Finding[]): TransactionManager | undefined {
+  decide(observation: NodeObservation, findings: readonly Finding[]): TesseraRef | undefined {
     const { node, pod, statefulSet } = observation;
-    const tessera = managerIn(pod ?? statefulSet?.spec?.template, observation);
+    const tessera = tesseraIn(pod ?? statefulSet?.spec?.template, observation);
     const objection = tessera && objectionToStop(observation, findings);
     this.#outages.setObjection(keyOf(node), objection);
     if (!tessera) return undefined;
@@ -79,8 +79,8 @@ export class TesseraHold {
     return this.#deps.informers.of(CONFIGMAPS).get(key)?.data?.[HOLD_FILE] !== undefined;
   }
 
-  #serves(tessera: TransactionManager): boolean {
-    const latest = this.#deps.now().getTime() - FOUND_MS;
+  #serves(tessera: TesseraRef): boolean {
+    const latest = this.#deps.now().getTime() - ENDPOINT_PROPAGATION_MS;
     return podsOf(this.#deps, tessera).some((pod) => isServing(pod) && (readySince(pod)?.getTime() ?? 0) <= latest);
   }
 }

@@ -1,4 +1,4 @@
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
@@ -16,8 +16,8 @@ import { certificateSecretOf } from './transaction-manager.ts';
 const namespace = 'demo-alpha';
 /** Names of the Secrets with the node's client certificates for its two Tesseras. */
 const [FIRST, NEXT] = ['alpha-member-ptm-tls', `alpha-member-ptm-${shortHash(namespace, 'new')}-tls`];
-const made = (manager: string, where = namespace, secretName = manager === 'new' ? NEXT : FIRST) => ({
-  containers: [{ name: 'geth', args: ['--ptm.url', `https://${manager}.${where}.svc:9101`] }],
+const podSpec = (tessera: string, where = namespace, secretName = tessera === 'new' ? NEXT : FIRST) => ({
+  containers: [{ name: 'geth', args: ['--ptm.url', `https://${tessera}.${where}.svc:9101`] }],
   volumes: [{ name: 'ptm-tls', secret: { secretName } }],
 });
 
@@ -25,8 +25,8 @@ const made = (manager: string, where = namespace, secretName = manager === 'new'
 function changing(template: string, running: string): NodeObservation {
   return observe({
     node: quorumNode({ role: 'Member', tesseraRef: { name: 'new' } }, { name: 'alpha-member' }),
-    statefulSet: partial<StatefulSet>({ ...statefulSet('one'), spec: { template: { spec: made(template) } } }),
-    pod: { ...pod(), spec: made(running) },
+    statefulSet: partial<StatefulSet>({ ...statefulSet('one'), spec: { template: { spec: podSpec(template) } } }),
+    pod: { ...pod(), spec: podSpec(running) },
   });
 }
 
@@ -35,24 +35,24 @@ it.each([
   ['until its pod is replaced', changing('new', 'old'), ['new', 'old']],
   ['only until then', changing('new', 'new'), ['new']],
 ])('a node may reach its previous Tessera %s', (_, observation, names) => {
-  expect(accessOf(observation).managers).toEqual(names.map((name) => ({ name, namespace })));
+  expect(accessOf(observation).tesseras).toEqual(names.map((name) => ({ name, namespace })));
 });
 
 it("ignores another organization's Tessera in the node's pod spec", () => {
-  const observation = { ...changing('new', 'new'), pod: { ...pod(), spec: made('foreign', 'demo-bravo') } };
-  expect(accessOf(observation).managers).toEqual([{ name: 'new', namespace }]);
+  const observation = { ...changing('new', 'new'), pod: { ...pod(), spec: podSpec('foreign', 'demo-bravo') } };
+  expect(accessOf(observation).tesseras).toEqual([{ name: 'new', namespace }]);
 });
 
 /** Fakes the Secrets of a namespace that has the named Tesseras. */
-async function secretsOf(...managers: string[]) {
+async function secretsOf(...tesseras: string[]) {
   const secrets = new Map<string, Secret>();
-  const authorities = new Map<string, string>();
-  for (const name of ['organization', ...managers]) {
-    const { certificatePem, keyPem } = await createAuthority({ commonName: name, now: NOW, days: 30 });
+  const cas = new Map<string, string>();
+  for (const name of ['organization', ...tesseras]) {
+    const { certificatePem, keyPem } = await createCa({ commonName: name, now: NOW, days: 30 });
     const secretName = name === 'organization' ? 'organization-ca' : `${name}-nodes-ca`;
     const data = secretData({ 'tls.crt': certificatePem, 'tls.key': keyPem });
     secrets.set(secretName, { apiVersion: 'v1', kind: 'Secret', metadata: { name: secretName, namespace }, data });
-    authorities.set(name, certificatePem);
+    cas.set(name, certificatePem);
   }
   const keep = async (_: ResourceType, object: Secret) => {
     secrets.set(object.metadata.name, object);
@@ -72,45 +72,50 @@ async function secretsOf(...managers: string[]) {
     },
   } as unknown as ControllerDeps;
   /** Maps each client certificate Secret to the Tessera that accepts it. */
-  const takenBy = () =>
+  const acceptedBy = () =>
     Object.fromEntries(
       [...secrets]
         .filter(([name]) => name.startsWith('alpha-member-ptm-'))
         .map(([name, secret]) => {
-          const shown = secretText(secret, 'tls.crt')!;
-          return [name, managers.find((manager) => issuedBy(shown, authorities.get(manager)!))];
+          const certificate = secretText(secret, 'tls.crt')!;
+          return [name, tesseras.find((tessera) => issuedBy(certificate, cas.get(tessera)!))];
         }),
     );
-  return { deps, secrets, takenBy };
+  return { deps, secrets, takenBy: acceptedBy };
 }
 
 it('keeps the certificate for the previous Tessera until the pod is replaced, and issues another for the next pod', async () => {
-  const { deps, takenBy } = await secretsOf('old', 'new');
-  const look = async (observation: NodeObservation, keepsTemplate = false) => {
+  const { deps, takenBy: acceptedBy } = await secretsOf('old', 'new');
+  const reconcile = async (observation: NodeObservation, keepsTemplate = false) => {
     await ensureCertificates(deps, observation, keepsTemplate);
     await removeOldCertificates(deps, observation);
-    return takenBy();
+    return acceptedBy();
   };
-  expect(await look(changing('old', 'old'), true)).toEqual({ [FIRST]: 'old' });
+  expect(await reconcile(changing('old', 'old'), true)).toEqual({ [FIRST]: 'old' });
   // The new Tessera is Ready, and the template is about to change.
-  expect(await look(changing('old', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
-  expect(await look(changing('new', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
-  expect(await look(changing('new', 'new'))).toEqual({ [NEXT]: 'new' });
+  expect(await reconcile(changing('old', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+  expect(await reconcile(changing('new', 'old'))).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+  expect(await reconcile(changing('new', 'new'))).toEqual({ [NEXT]: 'new' });
 });
 
 it('switches to another Tessera even if the previous one was deleted', async () => {
-  const { deps, secrets, takenBy } = await secretsOf('old', 'new');
+  const { deps, secrets, takenBy: acceptedBy } = await secretsOf('old', 'new');
   await ensureCertificates(deps, changing('old', 'old'), true);
   secrets.delete('old-nodes-ca');
   await ensureCertificates(deps, changing('old', 'old'), false);
-  expect(takenBy()).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
+  expect(acceptedBy()).toEqual({ [FIRST]: 'old', [NEXT]: 'new' });
 });
 
 it.each([
   ['for a new node', undefined, undefined, FIRST],
-  ['after an older operator switched Tessera', made('new', namespace, FIRST), made('new', namespace, FIRST), FIRST],
-  ['while an older operator switches Tessera', made('new', namespace, FIRST), made('old'), FIRST],
-  ['for a second Tessera', made('old'), made('old'), NEXT],
+  [
+    'after an older operator switched Tessera',
+    podSpec('new', namespace, FIRST),
+    podSpec('new', namespace, FIRST),
+    FIRST,
+  ],
+  ['while an older operator switches Tessera', podSpec('new', namespace, FIRST), podSpec('old'), FIRST],
+  ['for a second Tessera', podSpec('old'), podSpec('old'), NEXT],
 ])('names the certificate Secret so that no extra restart is needed %s', (_, template, running, name) => {
   const observation = {
     ...changing('new', 'new'),

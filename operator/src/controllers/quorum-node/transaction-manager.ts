@@ -1,48 +1,48 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
-import { isSame, managerInPod, managerOf, type TransactionManager } from '../../domain/tessera/node-link.ts';
+import { isSameTessera, type TesseraRef, tesseraInPod, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
 
 /** Returns the name and Q2T URL of the node's TesseraNode. */
-export function transactionManagerOf(node: QuorumNode): { name: string; url: string } | undefined {
-  const manager = managerOf(node);
-  return manager && { name: manager.name, url: `https://${manager.name}.${manager.namespace}.svc:${ports.tesseraQ2T}` };
+export function tesseraEndpointOf(node: QuorumNode): { name: string; url: string } | undefined {
+  const tessera = tesseraOf(node);
+  return tessera && { name: tessera.name, url: `https://${tessera.name}.${tessera.namespace}.svc:${ports.tesseraQ2T}` };
 }
 
 /**
  * Returns the TesseraNode that a pod or template of the node uses. Another organization's Tessera is ignored, because
  * the node would otherwise get a certificate that reads its payloads.
  */
-export function managerIn(
-  made: PodTemplateSpec | undefined,
+export function tesseraIn(
+  pods: PodTemplateSpec | undefined,
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
-): TransactionManager | undefined {
-  const manager = managerInPod(made);
+): TesseraRef | undefined {
+  const tessera = tesseraInPod(pods);
   const places = [node.metadata.namespace, tesseraNamespaceOf(consortium, organizationOf(node, consortium))];
-  return manager && places.includes(manager.namespace) ? manager : undefined;
+  return tessera && places.includes(tessera.namespace) ? tessera : undefined;
 }
 
 /** Lists the Tesseras that the node must reach: the one in its spec, and any that its pod or template still uses. */
-export function managersInUse(observation: NodeObservation): TransactionManager[] {
-  return distinct([managerOf(observation.node), ...managersMade(observation)]);
+export function tesserasInUse(observation: NodeObservation): TesseraRef[] {
+  return distinct([tesseraOf(observation.node), ...deployedTesseras(observation)]);
 }
 
 /** Lists the Tesseras in the node's pod and template. */
-export function managersMade(observation: NodeObservation): TransactionManager[] {
-  return distinct(podsMade(observation).map((made) => managerIn(made, observation)));
+export function deployedTesseras(observation: NodeObservation): TesseraRef[] {
+  return distinct(podAndTemplate(observation).map((pods) => tesseraIn(pods, observation)));
 }
 
-function distinct(managers: readonly (TransactionManager | undefined)[]): TransactionManager[] {
-  const all = managers.filter((one) => one !== undefined);
-  return all.filter((one, index) => all.findIndex((other) => isSame(one, other)) === index);
+function distinct(tesseras: readonly (TesseraRef | undefined)[]): TesseraRef[] {
+  const all = tesseras.filter((one) => one !== undefined);
+  return all.filter((one, index) => all.findIndex((other) => isSameTessera(one, other)) === index);
 }
 
 /** Returns the node's template and pod, where they exist. */
-function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodTemplateSpec[] {
-  return [statefulSet?.spec?.template, pod].filter((made) => made !== undefined);
+function podAndTemplate({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodTemplateSpec[] {
+  return [statefulSet?.spec?.template, pod].filter((pods) => pods !== undefined);
 }
 
 /**
@@ -50,16 +50,16 @@ function podsMade({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'p
  * Secret, which lets a pod use the previous Tessera until it is replaced. The first Tessera's Secret keeps its name
  * without a hash, because renaming it would restart the pod.
  */
-export function certificateSecretOf(manager: TransactionManager, observation: NodeObservation): string {
+export function certificateSecretOf(tessera: TesseraRef, observation: NodeObservation): string {
   const { node } = observation;
   const first = objectNames.ptmTls(node.metadata.name);
-  const made = podsMade(observation);
-  const holder = made.find((one) => mounts(one, first));
-  const isFirst = holder ? isSame(managerIn(holder, observation), manager) : made.length === 0;
-  return isFirst ? first : objectNames.ptmTls(node.metadata.name, shortHash(manager.namespace, manager.name));
+  const pods = podAndTemplate(observation);
+  const holder = pods.find((one) => mounts(one, first));
+  const isFirst = holder ? isSameTessera(tesseraIn(holder, observation), tessera) : pods.length === 0;
+  return isFirst ? first : objectNames.ptmTls(node.metadata.name, shortHash(tessera.namespace, tessera.name));
 }
 
-function mounts(made: PodTemplateSpec, secretName: string): boolean {
-  const volumes = made.spec?.volumes ?? [];
+function mounts(pods: PodTemplateSpec, secretName: string): boolean {
+  const volumes = pods.spec?.volumes ?? [];
   return volumes.some(({ secret }) => secret?.secretName === secretName);
 }

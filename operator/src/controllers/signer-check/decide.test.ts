@@ -4,7 +4,7 @@ import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { endingOf, reportOf } from './decide.ts';
+import { checkOutcome, reportOf } from './decide.ts';
 import { afterRun, grantPin } from './pin-memory.ts';
 
 const NOW = new Date('2026-01-01T00:10:00Z');
@@ -60,10 +60,10 @@ describe('the outcome of a signer check', () => {
       /spec.module.daemon/,
     ],
   ])('is a failure when %s', (_, job, pod, service, text) => {
-    const ending = endingOf(job, pod, NOW);
-    expect(ending?.pins.service).toBe(service);
-    expect(JSON.stringify(ending)).toMatch(text);
-    expect(reportOf(signer(), ending!.findings, NOW).passed).toBe(false);
+    const outcome = checkOutcome(job, pod, NOW);
+    expect(outcome?.pins.service).toBe(service);
+    expect(JSON.stringify(outcome)).toMatch(text);
+    expect(reportOf(signer(), outcome!.findings, NOW).passed).toBe(false);
   });
 
   it.each([
@@ -71,7 +71,7 @@ describe('the outcome of a signer check', () => {
     ['a first failed pull', jobWith({}, 20), waiting('hsm-module', 'ErrImagePull')],
     ['a slow image pull', jobWith({}, 200), waiting('hsm-module', 'PodInitializing')],
     ['a running check', jobWith({}, 400), podWith({ containerStatuses: [{ state: { running: {} } }] })],
-  ])('is still open with %s', (_, job, pod) => expect(endingOf(job, pod, NOW)).toBeUndefined());
+  ])('is still open with %s', (_, job, pod) => expect(checkOutcome(job, pod, NOW)).toBeUndefined());
 });
 
 describe('the PINs that a check may try', () => {

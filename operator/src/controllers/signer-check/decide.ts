@@ -14,9 +14,9 @@ import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/man
 import { podTrouble } from '../../domain/workload/pod.ts';
 
 /** An image pull or an autoscaler may recover within this time. */
-const PATIENCE_SECONDS = 90;
+const START_GRACE_SECONDS = 90;
 
-export interface Ending {
+export interface CheckOutcome {
   readonly findings: readonly CheckFinding[];
   readonly pins: CheckProgress['pins'];
   /** Set if the pod is still pending, so the Job must be deleted before it tries a PIN. */
@@ -26,12 +26,12 @@ export interface Ending {
 type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
 /** @param pins `untried` only if the check container certainly never ran */
-export function podFailure(pins: PinOutcome, message: string, advice: string): Ending {
+export function podFailure(pins: PinOutcome, message: string, advice: string): CheckOutcome {
   return { findings: [{ step: 'pod', result: 'fail', message, advice }], pins: { account: pins, service: pins } };
 }
 
 /** @returns the check's result, or undefined while it runs */
-export function endingOf(job: Job | undefined, pod: Pod | undefined, now: Date): Ending | undefined {
+export function checkOutcome(job: Job | undefined, pod: Pod | undefined, now: Date): CheckOutcome | undefined {
   const again = 'Run the check again.';
   if (!job) return podFailure('unknown', 'The Job was deleted before its report was read.', again);
   const state = pod?.status?.containerStatuses?.[0]?.state;
@@ -50,10 +50,10 @@ export function endingOf(job: Job | undefined, pod: Pod | undefined, now: Date):
   return pod && !state?.running ? stuck(pod, age) : undefined;
 }
 
-function stuck(pod: Pod, ageSeconds: number): Ending | undefined {
+function stuck(pod: Pod, ageSeconds: number): CheckOutcome | undefined {
   const trouble = podTrouble(pod);
   // A volume that cannot be mounted shows only in events, and looks like a slow image pull.
-  if (ageSeconds < (trouble ? PATIENCE_SECONDS : 3 * PATIENCE_SECONDS)) return undefined;
+  if (ageSeconds < (trouble ? START_GRACE_SECONDS : 3 * START_GRACE_SECONDS)) return undefined;
   const advice =
     trouble?.kind === 'failing' && trouble.container === HSM_DAEMON
       ? 'Check spec.module.daemon. Its image needs /bin/sh, and the daemon must run in the foreground, without root, on a read-only file system.'
@@ -62,7 +62,7 @@ function stuck(pod: Pod, ageSeconds: number): Ending | undefined {
   return { ...podFailure('untried', message, advice), stop: true };
 }
 
-function reported({ message = '', reason, exitCode }: Terminated): Ending {
+function reported({ message = '', reason, exitCode }: Terminated): CheckOutcome {
   const interrupted = podFailure(
     'unknown',
     `The check was interrupted (${reason ?? 'no reason given'}, exit code ${exitCode}).`,

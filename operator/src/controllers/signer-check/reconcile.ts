@@ -23,11 +23,11 @@ import {
   REQUEST_ANNOTATION,
   reportConfigMap,
 } from './build.ts';
-import { type Ending, endingOf, podFailure, reportOf } from './decide.ts';
+import { type CheckOutcome, checkOutcome, podFailure, reportOf } from './decide.ts';
 import { afterRun, type CheckRun, type PinMemory } from './pin-memory.ts';
 
 const DONE: Outcome = { kind: 'done' };
-const AGAIN: Outcome = { kind: 'requeue', afterSeconds: 1 };
+const REQUEUE: Outcome = { kind: 'requeue', afterSeconds: 1 };
 
 interface Check {
   readonly deps: ControllerDeps;
@@ -56,12 +56,12 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
   const job = await check.read(JOBS, checkNames.job(key.name));
   if (memory.run) {
     await follow(check, memory, memory.run, job);
-    return AGAIN;
+    return REQUEUE;
   }
   if (answered(await check.read(CONFIGMAPS, checkNames.report(key.name)))) return DONE;
   if (job) await deleteJob(deps, job);
   else await start(check, memory, request);
-  return AGAIN;
+  return REQUEUE;
 }
 
 function memoryOf(secret: Secret | undefined): PinMemory {
@@ -111,12 +111,12 @@ const SAME_PIN: CheckFinding = {
   advice: 'Set a different PIN for the service token, or for a second user.',
 };
 
-function rejected(message: string): Ending {
+function rejected(message: string): CheckOutcome {
   return podFailure('untried', message, "Check the namespace's quota and the cluster's admission policies.");
 }
 
 /** Fails early if the module's image or configuration is missing, because the pod would only stay pending. */
-async function missingInput({ deps, signer, read }: Check): Promise<Ending | undefined> {
+async function missingInput({ deps, signer, read }: Check): Promise<CheckOutcome | undefined> {
   const { image, config } = signer.spec.module;
   if (!image && !deps.config.defaultImages.softhsm) {
     return podFailure('untried', 'The operator has no default image for SoftHSM.', 'Set spec.module.image.');
@@ -139,12 +139,12 @@ async function follow(check: Check, memory: PinMemory, run: CheckRun, found: Job
   const job = found?.metadata.annotations?.[REQUEST_ANNOTATION] === run.request ? found : undefined;
   const pod = job && (await podOf(deps, job));
   const rejection = job && !pod && (await rejectedPod(deps.client, { type: JOBS, object: job }));
-  const ending: Ending | undefined = rejection
+  const outcome: CheckOutcome | undefined = rejection
     ? { ...rejected(rejection.message), stop: true }
-    : endingOf(job, pod, deps.now());
-  if (!ending) return;
-  if (ending.stop && job) await deleteJob(deps, job);
-  await finish(check, memory, run, ending);
+    : checkOutcome(job, pod, deps.now());
+  if (!outcome) return;
+  if (outcome.stop && job) await deleteJob(deps, job);
+  await finish(check, memory, run, outcome);
 }
 
 async function podOf({ client }: ControllerDeps, { metadata }: Job): Promise<Pod | undefined> {
@@ -157,14 +157,14 @@ async function podOf({ client }: ControllerDeps, { metadata }: Job): Promise<Pod
  * Publishes the report and cleans up. The PIN memory is written last, so a restarted operator repeats the earlier
  * steps.
  */
-async function finish(check: Check, memory: PinMemory, run: CheckRun, ending: Ending): Promise<void> {
+async function finish(check: Check, memory: PinMemory, run: CheckRun, outcome: CheckOutcome): Promise<void> {
   const { deps, signer } = check;
   const overruled = (one: CheckFinding): boolean =>
     one.result !== 'fail' && run.findings.some(({ step }) => step === one.step);
-  await publish(check, run.request, [...ending.findings.filter((one) => !overruled(one)), ...run.findings]);
+  await publish(check, run.request, [...outcome.findings.filter((one) => !overruled(one)), ...run.findings]);
   const policy = { namespace: signer.metadata.namespace!, name: checkNames.report(signer.metadata.name) };
   await deps.client.delete(NETWORKPOLICIES, policy, {});
-  await deps.applier.apply(SECRETS, memorySecret(signer, afterRun(memory, ending.pins)));
+  await deps.applier.apply(SECRETS, memorySecret(signer, afterRun(memory, outcome.pins)));
 }
 
 async function publish({ deps, signer }: Check, request: string, findings: readonly CheckFinding[]): Promise<void> {

@@ -22,7 +22,7 @@ const jvm: TesseraStatus['jvm'] = {
   perfData: 'off',
   heapOpenedBy: [],
 };
-const says = (change: Partial<TesseraStatus> = {}): TesseraStatus => ({
+const sidecarStatus = (change: Partial<TesseraStatus> = {}): TesseraStatus => ({
   time: now.toISOString(),
   reachable: true,
   ready: true,
@@ -36,14 +36,16 @@ const says = (change: Partial<TesseraStatus> = {}): TesseraStatus => ({
   ...change,
 });
 
-function tell(...answers: (Partial<TesseraStatus> | undefined)[]) {
-  return told({
-    companions: answers.map((one) => (one ? { at: now, status: says(one) } : { at: now, error: 'refused' })),
+function statusFromReports(...reports: (Partial<TesseraStatus> | undefined)[]) {
+  return statusOf({
+    tesseraSidecars: reports.map((one) =>
+      one ? { at: now, status: sidecarStatus(one) } : { at: now, error: 'refused' },
+    ),
   });
 }
 
-function told(change: Partial<TesseraObservation>) {
-  const pods = (change.companions ?? [{}]).map((_, index) => {
+function statusOf(change: Partial<TesseraObservation>) {
+  const pods = (change.tesseraSidecars ?? [{}]).map((_, index) => {
     const { metadata, ...rest } = pod();
     return { ...rest, metadata: { ...metadata, name: `alpha-tessera-${index}`, uid: `uid-${index}` } };
   });
@@ -51,11 +53,11 @@ function told(change: Partial<TesseraObservation>) {
   return status(observation, verdict(observation, decide(observation), { kind: 'none' }), now);
 }
 
-const condition = (all: ReturnType<typeof told>, type: string) => all.conditions?.find((one) => one.type === type);
+const condition = (all: ReturnType<typeof statusOf>, type: string) => all.conditions?.find((one) => one.type === type);
 
 describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
   it('shows the version, peers, database, JVM and keys of a healthy Tessera', () => {
-    const all = tell({});
+    const all = statusFromReports({});
     expect(all).toMatchObject({
       version: '24.4.1',
       peers: { reachable: ['bravo-tessera'], unreachable: [] },
@@ -73,14 +75,14 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
   });
 
   it('names an unreachable peer and the error, unless the other replica reaches it', () => {
-    const away = {
+    const unreachable = {
       peers: [{ name: 'bravo-tessera', url: 'https://b:9000/', reachable: false, error: 'ECONNREFUSED' }],
     };
-    const all = tell(away);
+    const all = statusFromReports(unreachable);
     expect(all.peers).toEqual({ reachable: [], unreachable: ['bravo-tessera'] });
     expect(condition(all, 'PeersReachable')).toMatchObject({ status: 'False', reason: 'PeersUnreachable' });
     expect(condition(all, 'PeersReachable')?.message).toContain('bravo-tessera (ECONNREFUSED)');
-    expect(condition(tell(away, {}), 'PeersReachable')).toMatchObject({ status: 'True' });
+    expect(condition(statusFromReports(unreachable, {}), 'PeersReachable')).toMatchObject({ status: 'True' });
   });
 
   it('distinguishes peers with the same name by organization', () => {
@@ -103,7 +105,9 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
       },
       { clusterDomain: 'cluster.local', name: 'tessera', namespace: 'demo-alpha' },
     );
-    const all = tell({ peers: peers.map((peer) => ({ ...peer, reachable: peer.name.startsWith('bravo') })) });
+    const all = statusFromReports({
+      peers: peers.map((peer) => ({ ...peer, reachable: peer.name.startsWith('bravo') })),
+    });
     expect(all.peers).toEqual({
       reachable: ['bravo/tessera'],
       unreachable: ['charlie/tessera', 'echo/203.0.113.7:31900'],
@@ -111,13 +115,13 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
   });
 
   it('reports an unreachable database with its error', () => {
-    const all = tell({ ready: false, database: { state: 'unreachable', message: 'it answered 500' } });
+    const all = statusFromReports({ ready: false, database: { state: 'unreachable', message: 'it answered 500' } });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     expect(all.database).toMatchObject({ reachable: false, message: expect.stringContaining('it answered 500') });
   });
 
   it('suggests a full disk when the database rejects writes, and still counts the pod', () => {
-    const all = tell({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
+    const all = statusFromReports({ database: { state: 'readOnly', message: 'it answered 500' } }, {});
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     expect(condition(all, 'DatabaseReachable')?.message).toMatch(/writes.*it answered 500.*disk/);
     expect(condition(all, 'Ready')).toMatchObject({ status: 'False', reason: 'DatabaseNotWritable' });
@@ -133,15 +137,18 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
       { database: { state: 'unknown', message: '' } },
       'DatabaseNotWritable',
     ],
-  ])('DatabaseNotWritable %s', (_, answer, reason) => {
-    const tessera = { ...tesseraNode(), status: tell({ database: { state: 'readOnly', message: 'full' } }) };
-    const companions = [answer ? { at: now, status: says(answer) } : { at: now, error: 'refused' }];
-    expect(condition(told({ tessera, companions }), 'Ready')?.reason).toBe(reason);
+  ])('DatabaseNotWritable %s', (_, report, reason) => {
+    const tessera = {
+      ...tesseraNode(),
+      status: statusFromReports({ database: { state: 'readOnly', message: 'full' } }),
+    };
+    const tesseraSidecars = [report ? { at: now, status: sidecarStatus(report) } : { at: now, error: 'refused' }];
+    expect(condition(statusOf({ tessera, tesseraSidecars }), 'Ready')?.reason).toBe(reason);
   });
 
   it('reports a full database even while a rollout is waiting', () => {
-    const companions = [{ at: now, status: says({ database: { state: 'readOnly', message: 'full' } }) }];
-    const observation = observe({ database: postgresReading(), pods: [pod()], companions });
+    const tesseraSidecars = [{ at: now, status: sidecarStatus({ database: { state: 'readOnly', message: 'full' } }) }];
+    const observation = observe({ database: postgresReading(), pods: [pod()], tesseraSidecars });
     expect(verdict(observation, [], { kind: 'wait', message: 'for bravo.' })).toMatchObject({
       kind: 'failing',
       reason: 'DatabaseNotWritable',
@@ -150,7 +157,7 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
   });
 
   it('names a key that is not loaded, and its pod', () => {
-    const all = tell({ missingKeys: [PUBLIC_KEY] });
+    const all = statusFromReports({ missingKeys: [PUBLIC_KEY] });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
     expect(condition(all, 'KeysAvailable')?.message).toContain('alpha-tessera-0');
     expect(condition(all, 'KeysAvailable')?.message).toContain(PUBLIC_KEY);
@@ -163,13 +170,13 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
     ['an older sidecar does not report on the heap', { heapOpenedBy: undefined as never }],
     ['the runtime is not a JVM', { runtime: 'other' }],
   ])('does not report dumps as off when %s', (_, change) => {
-    expect(tell({ jvm: { ...jvm, ...change } }).jvm?.dumpsOff).toBe(false);
+    expect(statusFromReports({ jvm: { ...jvm, ...change } }).jvm?.dumpsOff).toBe(false);
   });
 
   it('reports the replica that can leave a dump, once its Tessera is running', () => {
     const open = { ...jvm, heapOpenedBy: ['-javaagent'] };
-    expect(tell({}, { jvm: open }).jvm).toMatchObject({ dumpsOff: false, heapOpenedBy: ['-javaagent'] });
-    expect(tell({}, { jvm: { ...jvm, runtime: 'other' }, reachable: false }).jvm?.dumpsOff).toBe(true);
+    expect(statusFromReports({}, { jvm: open }).jvm).toMatchObject({ dumpsOff: false, heapOpenedBy: ['-javaagent'] });
+    expect(statusFromReports({}, { jvm: { ...jvm, runtime: 'other' }, reachable: false }).jvm?.dumpsOff).toBe(true);
   });
 
   it('names the pod and the Secret when a pod serves an expired certificate', () => {
@@ -183,24 +190,24 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
     };
     const served = (notAfter: string) => ({
       certificates: [renewed],
-      companions: [{}, { certificate: { file: facts, served: { notAfter, sha256: 'cd' } } }].map((one) => ({
+      tesseraSidecars: [{}, { certificate: { file: facts, served: { notAfter, sha256: 'cd' } } }].map((one) => ({
         at: now,
-        status: says(one),
+        status: sidecarStatus(one),
       })),
     });
-    const found = condition(told(served('2026-02-28T00:00:00Z')), 'CertificatesValid');
+    const found = condition(statusOf(served('2026-02-28T00:00:00Z')), 'CertificatesValid');
     expect(found).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
     for (const word of ['alpha-tessera-1 since 2026-02-28', 'demo-alpha/alpha-tessera-tls'])
       expect(found?.message).toContain(word);
-    expect(condition(told(served('2026-03-02T00:00:00Z')), 'CertificatesValid')).toMatchObject({ status: 'True' });
+    expect(condition(statusOf(served('2026-03-02T00:00:00Z')), 'CertificatesValid')).toMatchObject({ status: 'True' });
   });
 
   it('has Unknown conditions while no sidecar responds', () => {
-    const all = tell(undefined);
+    const all = statusFromReports(undefined);
     for (const type of ['KeysAvailable', 'DatabaseReachable', 'PeersReachable'])
       expect(condition(all, type)).toMatchObject({ status: 'Unknown', reason: 'NotObserved' });
     expect(condition(all, 'DatabaseReachable')?.message).toContain('refused');
-    expect(condition(tell({ reachable: false }), 'KeysAvailable')).toMatchObject({ status: 'Unknown' });
+    expect(condition(statusFromReports({ reachable: false }), 'KeysAvailable')).toMatchObject({ status: 'Unknown' });
   });
 });
 
@@ -209,13 +216,13 @@ it.each([
   ['24.4.0', 'True', '24.4.0.*24.4.2'],
   ['23.4.0', 'False', '23.4.0.*24.4.2'],
   ['unknown', 'False', 'unknown.*24.4.2'],
-])('version %s sets VersionSupported to %s', (version, supported, words) => {
-  const found = condition(tell({ version }), 'VersionSupported');
-  expect(found).toMatchObject({ status: supported, message: expect.stringMatching(words) });
+])('version %s sets VersionSupported to %s', (version, supported, text) => {
+  const found = condition(statusFromReports({ version }), 'VersionSupported');
+  expect(found).toMatchObject({ status: supported, message: expect.stringMatching(text) });
 });
 
 it('VersionSupported reports the unsupported version when replicas differ', () => {
-  const found = condition(tell({ version: '24.4.2' }, { version: '23.4.0' }), 'VersionSupported');
+  const found = condition(statusFromReports({ version: '24.4.2' }, { version: '23.4.0' }), 'VersionSupported');
   expect(found).toMatchObject({ status: 'False', message: expect.stringContaining('23.4.0') });
 });
 
@@ -225,7 +232,10 @@ it('the termination message of the keys container appears in KeysAvailable and R
   const initContainerStatuses = partial<ContainerStatus[]>([
     { name: 'keys', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated } },
   ]);
-  const all = told({ pods: [{ ...rest, status: { ...state, initContainerStatuses } }], companions: undefined });
+  const all = statusOf({
+    pods: [{ ...rest, status: { ...state, initContainerStatuses } }],
+    tesseraSidecars: undefined,
+  });
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
   for (const type of ['KeysAvailable', 'Ready'])
     expect(condition(all, type)?.message).toContain('KeyRefused: alpha-signer refuses key default');
@@ -248,7 +258,7 @@ describe('the conditions when Tessera exits at startup', () => {
     secretName: undefined,
   } as const;
 
-  function ending(message: string, change: Partial<TesseraObservation> = {}, how: object = {}, ready = false) {
+  function statusAfterExit(message: string, change: Partial<TesseraObservation> = {}, how: object = {}, ready = false) {
     const { status: state, ...rest } = pod({ ready });
     const containerStatuses = partial<ContainerStatus[]>([
       {
@@ -258,7 +268,11 @@ describe('the conditions when Tessera exits at startup', () => {
         lastState: { terminated: { exitCode: 2, message, ...how } },
       },
     ]);
-    return told({ pods: [{ ...rest, status: { ...state, containerStatuses } }], companions: undefined, ...change });
+    return statusOf({
+      pods: [{ ...rest, status: { ...state, containerStatuses } }],
+      tesseraSidecars: undefined,
+      ...change,
+    });
   }
 
   const refused = [
@@ -270,11 +284,11 @@ describe('the conditions when Tessera exits at startup', () => {
     'ERROR: Cause is Failed to initialize pool: FATAL: password authentication failed for user "tessera"';
 
   it("name the vault path, the role and the vault's error when a key is refused", () => {
-    const all = ending(refused, { tessera: inVault, keys: [vaulted] });
+    const all = statusAfterExit(refused, { tessera: inVault, keys: [vaulted] });
     const message = condition(all, 'KeysAvailable')?.message;
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
-    for (const words of ['vaulted (kv/alpha/tessera at https://vault.data.svc:8200', 'tessera-role', 'vault-login'])
-      expect(message).toContain(words);
+    for (const text of ['vaulted (kv/alpha/tessera at https://vault.data.svc:8200', 'tessera-role', 'vault-login'])
+      expect(message).toContain(text);
     expect(message).toMatch(/Cause is Status 403 Forbidden \[kv\/data\/alpha\/tessera\]: permission denied$/);
     expect(condition(all, 'Ready')).toMatchObject({
       reason: 'ContainerFailing',
@@ -290,10 +304,10 @@ describe('the conditions when Tessera exits at startup', () => {
       'I/O error on POST request for "https://vault.database.svc:8200/v1/auth/x/login"',
     ],
     ['path', { secretName: 'sql/tessera' }, 'Status 403 Forbidden [kv/data/sql/tessera]: permission denied'],
-  ])("do not blame the database when the vault's %s resembles a database name", (_, change, words) => {
+  ])("do not blame the database when the vault's %s resembles a database name", (_, change, text) => {
     const vault = { publicKey: PUBLIC_KEY, hashicorp: { ...hashicorp, ...change } };
     const tessera = tesseraNode({ keys: [{ name: 'vaulted', vault }] });
-    const all = ending(`ERROR: Cause is ${words}`, { tessera, keys: [vaulted], database: postgresReading() });
+    const all = statusAfterExit(`ERROR: Cause is ${text}`, { tessera, keys: [vaulted], database: postgresReading() });
     expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'False', reason: 'KeysNotLoaded' });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'Unknown' });
   });
@@ -304,14 +318,18 @@ describe('the conditions when Tessera exits at startup', () => {
   ])('%s', (_, finished, expected) => {
     const message = `12:02:18 [Thread-5] ERROR c.a.c.i.AccessTokenCache - Failed to acquire a new access token.`;
     const [startedAt, finishedAt] = ['12:00:00', finished].map((time) => `2026-03-01T${time}Z`);
-    const all = ending(message, { tessera: inVault, keys: [vaulted] }, { exitCode: 143, startedAt, finishedAt });
+    const all = statusAfterExit(
+      message,
+      { tessera: inVault, keys: [vaulted] },
+      { exitCode: 143, startedAt, finishedAt },
+    );
     expect(condition(all, 'KeysAvailable')?.status).toBe(expected);
     if (expected === 'False')
       expect(condition(all, 'KeysAvailable')?.message).toMatch(/Failed to acquire a new access token/);
   });
 
   it('attribute a database error to the database, not to the keys', () => {
-    const all = ending(password, { tessera: inVault, keys: [vaulted], database: postgresReading() });
+    const all = statusAfterExit(password, { tessera: inVault, keys: [vaulted], database: postgresReading() });
     expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'DatabaseUnreachable' });
     for (const type of ['DatabaseReachable', 'Ready'])
       expect(condition(all, type)?.message).toContain('password authentication failed for user "tessera"');
@@ -319,14 +337,16 @@ describe('the conditions when Tessera exits at startup', () => {
   });
 
   it('quote any other error in Ready', () => {
-    expect(condition(ending('ERROR: Config validation issue'), 'Ready')?.message).toContain('Config validation issue');
+    expect(condition(statusAfterExit('ERROR: Config validation issue'), 'Ready')?.message).toContain(
+      'Config validation issue',
+    );
   });
 
   it.each([
     ['was stopped by SIGTERM', 143, false],
     ['has since become Ready', 2, true],
   ])('report no failure for a container that %s', (_, exitCode, ready) => {
-    expect(condition(ending(password, {}, { exitCode }, ready), 'DatabaseReachable')).toMatchObject({
+    expect(condition(statusAfterExit(password, {}, { exitCode }, ready), 'DatabaseReachable')).toMatchObject({
       status: 'Unknown',
     });
   });
@@ -338,7 +358,7 @@ it('a lost key is reported in KeysAvailable and Ready, and stays in the status',
     status: { keys: [{ name: 'default', publicKey: PUBLIC_KEY, source: 'secretRef', current: true }] },
   } as never;
   const { kind: _, publicKey: __, ...key } = keyReading;
-  const all = told({ tessera, keys: [{ ...key, kind: 'missing', secretName: 's', generate: true }] });
+  const all = statusOf({ tessera, keys: [{ ...key, kind: 'missing', secretName: 's', generate: true }] });
   for (const type of ['KeysAvailable', 'Ready'])
     expect(condition(all, type)).toMatchObject({ status: 'False', reason: 'KeyLost' });
   expect(all.keys).toEqual([{ name: 'default', publicKey: PUBLIC_KEY, source: 'secretRef', current: true }]);
@@ -346,21 +366,28 @@ it('a lost key is reported in KeysAvailable and Ready, and stays in the status',
 
 it('a lost embedded database password is reported in DatabaseReachable, not in KeysAvailable', () => {
   const tessera = { ...observe().tessera, status: { publicKeys: [PUBLIC_KEY] } } as never;
-  const companions = [{ at: now, status: says() }];
-  const all = told({ tessera, companions, database: { kind: 'embedded', hasPassword: false } });
-  const words = expect.stringContaining('Secret alpha-tessera-database');
-  expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'KeyLost', message: words });
+  const tesseraSidecars = [{ at: now, status: sidecarStatus() }];
+  const all = statusOf({ tessera, tesseraSidecars, database: { kind: 'embedded', hasPassword: false } });
+  const text = expect.stringContaining('Secret alpha-tessera-database');
+  expect(condition(all, 'DatabaseReachable')).toMatchObject({ status: 'False', reason: 'KeyLost', message: text });
   expect(condition(all, 'KeysAvailable')).toMatchObject({ status: 'True' });
 });
 
 it('the status of a Postgres database has the host and authentication method, but no credential', () => {
   const database = postgresReading({ authentication: { kind: 'password', key: 'password', version: '7' } });
-  expect(told({ database }).database).toEqual({ kind: 'Postgres', host: 'db.data.svc', authentication: 'Password' });
+  expect(statusOf({ database }).database).toEqual({
+    kind: 'Postgres',
+    host: 'db.data.svc',
+    authentication: 'Password',
+  });
 });
 
 it('the conditions name the Helm value when a pod is not Ready and cannot reach DNS', () => {
   const dns = { reachable: false, servers: ['10.96.0.10'] };
-  const all = told({ pods: [pod({ ready: false })], companions: [{ at: now, status: says({ dns }) }] });
+  const all = statusOf({
+    pods: [pod({ ready: false })],
+    tesseraSidecars: [{ at: now, status: sidecarStatus({ dns }) }],
+  });
   const expected = { status: 'False', reason: 'DnsUnreachable', message: expect.stringContaining('networkPolicy.dns') };
   expect(condition(all, 'DnsReachable')).toMatchObject(expected);
   expect(condition(all, 'Ready')).toMatchObject(expected);
@@ -379,8 +406,8 @@ it.each([
   const containerStatuses = partial<ContainerStatus[]>([
     { name, ready: false, restartCount: 3, state: { running: {} }, lastState: { terminated } },
   ]);
-  const companions = [{ at: now, error: 'connect ECONNREFUSED' }];
-  const all = told({ pods: [{ ...rest, status: { ...state, containerStatuses } }], companions });
+  const tesseraSidecars = [{ at: now, error: 'connect ECONNREFUSED' }];
+  const all = statusOf({ pods: [{ ...rest, status: { ...state, containerStatuses } }], tesseraSidecars });
   expect(condition(all, 'Ready')).toMatchObject({
     reason: 'ContainerFailing',
     message: expect.stringMatching(expected),

@@ -12,9 +12,14 @@ import type { TesseraObservation } from './observation.ts';
 import { startFailure } from './start-failure.ts';
 import { isSupported, versionProblem } from './versions.ts';
 
-type Told = Omit<NewCondition, 'observedGeneration'>;
+type TesseraCondition = Omit<NewCondition, 'observedGeneration'>;
 
-const told = (type: string, status: Told['status'], reason: Reason, message: string): Told => ({
+const condition = (
+  type: string,
+  status: TesseraCondition['status'],
+  reason: Reason,
+  message: string,
+): TesseraCondition => ({
   type,
   status,
   reason,
@@ -22,66 +27,70 @@ const told = (type: string, status: Told['status'], reason: Reason, message: str
 });
 
 /** Returns the status reported by each responding Tessera sidecar, with its pod's name. */
-export function answers({ pods, companions }: TesseraObservation): { pod: string; status: TesseraStatus }[] {
+export function sidecarReports({
+  pods,
+  tesseraSidecars,
+}: TesseraObservation): { pod: string; status: TesseraStatus }[] {
   return pods.flatMap(({ metadata }, index) => {
-    const status = companions?.[index]?.status;
+    const status = tesseraSidecars?.[index]?.status;
     return status ? [{ pod: metadata.name, status }] : [];
   });
 }
 
 /** Explains why no sidecar responds, for the conditions that depend on one. */
-function silence({ pods, companions }: TesseraObservation): string {
+function noResponseMessage({ pods, tesseraSidecars }: TesseraObservation): string {
   if (pods.length === 0) return 'No pod is running yet.';
   const [crash] = pods.flatMap((pod) => crashOf(pod) ?? []);
   if (crash) return `The pod is not responding: ${crash.summary}.`;
-  const error = companions?.find((reading) => reading?.error)?.error;
+  const error = tesseraSidecars?.find((reading) => reading?.error)?.error;
   return error ? `The Tessera sidecar is not responding: ${error}.` : 'The Tessera sidecar has not been queried yet.';
 }
 
-const OF_KEYS: readonly Policy[] = [keySourcesAgree, keysUsable, keysKept, keysDiffer, signersUsable];
+const KEY_POLICIES: readonly Policy[] = [keySourcesAgree, keysUsable, keysKept, keysDiffer, signersUsable];
 
 /** Builds the KeysAvailable condition: all keys exist, and the running pods have loaded them. */
-export function keysAvailable(observation: TesseraObservation): Told {
+export function keysAvailable(observation: TesseraObservation): TesseraCondition {
   const type = 'KeysAvailable';
-  const [finding] = OF_KEYS.flatMap((policy) => policy(observation) ?? []);
-  if (finding) return told(type, 'False', finding.reason, finding.message);
-  const ended = keysContainerEnded(observation);
-  if (ended) return told(type, 'False', reasons.KeysNotLoaded, ended);
+  const [finding] = KEY_POLICIES.flatMap((policy) => policy(observation) ?? []);
+  if (finding) return condition(type, 'False', finding.reason, finding.message);
+  const ended = keysContainerFailure(observation);
+  if (ended) return condition(type, 'False', reasons.KeysNotLoaded, ended);
   const notFetched = vaultFailure(observation);
-  if (notFetched) return told(type, 'False', reasons.KeysNotLoaded, notFetched);
+  if (notFetched) return condition(type, 'False', reasons.KeysNotLoaded, notFetched);
   const problem = rotationProblem(observation);
   const { current, decrypting } = keysInUse(observation);
-  const missing = answers(observation).flatMap(({ pod, status }) =>
+  const missing = sidecarReports(observation).flatMap(({ pod, status }) =>
     status.reachable && status.missingKeys.length > 0 ? [`${pod} is missing ${status.missingKeys.join(', ')}`] : [],
   );
   if (missing.length > 0) {
-    return told(type, 'False', reasons.KeysNotLoaded, `Tessera has not loaded all keys: ${missing.join('; ')}.`);
+    return condition(type, 'False', reasons.KeysNotLoaded, `Tessera has not loaded all keys: ${missing.join('; ')}.`);
   }
-  if (current.length === 0) return told(type, 'Unknown', reasons.NotObserved, 'The keys have not been checked yet.');
+  if (current.length === 0)
+    return condition(type, 'Unknown', reasons.NotObserved, 'The keys have not been checked yet.');
   const count = `${current.map(({ name }) => name).join(', ')} in use${decrypting.length > 0 ? `, ${decrypting.length} for decryption only` : ''}`;
   if (problem) {
-    return told(
+    return condition(
       type,
       'True',
       reasons.KeyNotRotated,
       `${count}. The requested key rotation is not possible: ${problem}.`,
     );
   }
-  const all = answers(observation);
+  const all = sidecarReports(observation);
   if (!all.some(({ status }) => status.reachable)) {
-    const why = all.length > 0 ? 'Tessera is not responding yet.' : silence(observation);
-    return told(
+    const why = all.length > 0 ? 'Tessera is not responding yet.' : noResponseMessage(observation);
+    return condition(
       type,
       'Unknown',
       reasons.NotObserved,
       `All keys exist, but it is unknown whether Tessera has loaded them. ${why}`,
     );
   }
-  return told(type, 'True', reasons.KeysPresent, `${count}.`);
+  return condition(type, 'True', reasons.KeysPresent, `${count}.`);
 }
 
 /** Returns the termination message of a failed `keys` container. It names files and gateways, never key material. */
-function keysContainerEnded({ pods }: TesseraObservation): string | undefined {
+function keysContainerFailure({ pods }: TesseraObservation): string | undefined {
   for (const { metadata, status } of pods) {
     const containers = status?.initContainerStatuses ?? [];
     const keys = containers.find(({ name }) => name === 'keys');
@@ -102,19 +111,19 @@ function vaultFailure(observation: TesseraObservation): string | undefined {
     vault ? [`${name} (${vaultAddress(vault)})`] : [],
   );
   const failure = places.length > 0 ? startFailure(observation) : undefined;
-  if (!failure || failure.ofDatabase) return undefined;
-  return `Tessera in pod ${failure.pod} exited before loading vault ${places.length === 1 ? 'key' : 'keys'} ${places.join(', ')}: ${failure.words}`;
+  if (!failure || failure.isDatabaseError) return undefined;
+  return `Tessera in pod ${failure.pod} exited before loading vault ${places.length === 1 ? 'key' : 'keys'} ${places.join(', ')}: ${failure.message}`;
 }
 
 /** Reasons reported by DatabaseReachable. Problems with an existing certificate belong to CertificatesValid. */
 const DATABASE_REASONS: ReadonlySet<Reason> = new Set([reasons.DatabaseCredentialsNotFound, reasons.KeyLost]);
 
 /** Builds the DatabaseReachable condition. */
-export function databaseReachable(observation: TesseraObservation): Told {
+export function databaseReachable(observation: TesseraObservation): TesseraCondition {
   const type = 'DatabaseReachable';
   const finding = databaseUsable(observation);
-  if (finding && DATABASE_REASONS.has(finding.reason)) return told(type, 'False', finding.reason, finding.message);
-  const all = answers(observation);
+  if (finding && DATABASE_REASONS.has(finding.reason)) return condition(type, 'False', finding.reason, finding.message);
+  const all = sidecarReports(observation);
   const lost = all.flatMap(({ pod, status }) =>
     status.database.state === 'unreachable' ? [`from ${pod}: ${status.database.message}`] : [],
   );
@@ -122,7 +131,7 @@ export function databaseReachable(observation: TesseraObservation): Told {
   const what = database.kind === 'postgres' ? `Database ${database.name} at ${database.host}` : 'The embedded database';
   if (lost.length > 0) {
     const reason = reasons.DatabaseUnreachable;
-    return told(
+    return condition(
       type,
       'False',
       reason,
@@ -134,24 +143,24 @@ export function databaseReachable(observation: TesseraObservation): Told {
   );
   if (full.length > 0) {
     const message = `${what} is readable but rejects writes (${full.join('; ')}). Check whether its disk is full. Existing data is kept, but private transactions are rejected.`;
-    return told(type, 'False', reasons.DatabaseUnreachable, message);
+    return condition(type, 'False', reasons.DatabaseUnreachable, message);
   }
   const failure = startFailure(observation);
-  if (failure?.ofDatabase) {
-    const message = `${what} cannot be used by Tessera in pod ${failure.pod}, which exits at startup: ${failure.words}`;
-    return told(type, 'False', reasons.DatabaseUnreachable, message);
+  if (failure?.isDatabaseError) {
+    const message = `${what} cannot be used by Tessera in pod ${failure.pod}, which exits at startup: ${failure.message}`;
+    return condition(type, 'False', reasons.DatabaseUnreachable, message);
   }
   if (all.some(({ status }) => status.database.state === 'reachable'))
-    return told(type, 'True', reasons.DatabaseReachable, `${what} is reachable.`);
-  return told(type, 'Unknown', reasons.NotObserved, silence(observation));
+    return condition(type, 'True', reasons.DatabaseReachable, `${what} is reachable.`);
+  return condition(type, 'Unknown', reasons.NotObserved, noResponseMessage(observation));
 }
 
 /** Groups peer names by reachability. A peer is reachable if any pod reaches it. */
-export function peersSeen(observation: TesseraObservation): {
+export function observedPeers(observation: TesseraObservation): {
   readonly reachable: readonly string[];
   readonly unreachable: readonly { readonly name: string; readonly error?: string | undefined }[];
 } {
-  const all = answers(observation).flatMap(({ status }) => status.peers);
+  const all = sidecarReports(observation).flatMap(({ status }) => status.peers);
   const names = [...new Set(all.map(({ name }) => name))].sort();
   const reachable = names.filter((name) => all.some((peer) => peer.name === name && peer.reachable));
   const unreachable = names
@@ -161,47 +170,48 @@ export function peersSeen(observation: TesseraObservation): {
 }
 
 /** Builds the PeersReachable condition. */
-export function peersReachable(observation: TesseraObservation, expected: number | undefined): Told {
+export function peersReachable(observation: TesseraObservation, expected: number | undefined): TesseraCondition {
   const type = 'PeersReachable';
-  if (expected === 0) return told(type, 'True', reasons.OnlyManager, 'This is the only Tessera in the consortium.');
-  const { reachable, unreachable } = peersSeen(observation);
+  if (expected === 0)
+    return condition(type, 'True', reasons.OnlyManager, 'This is the only Tessera in the consortium.');
+  const { reachable, unreachable } = observedPeers(observation);
   if (unreachable.length > 0) {
     const named = unreachable.map(({ name, error }) => (error ? `${name} (${error})` : name)).join(', ');
-    return told(
+    return condition(
       type,
       'False',
       reasons.PeersUnreachable,
       `Unreachable peers: ${named}. Private transactions to them are rejected.`,
     );
   }
-  if (reachable.length === 0) return told(type, 'Unknown', reasons.NotObserved, silence(observation));
-  return told(type, 'True', reasons.PeersReachable, `Reachable peers: ${reachable.join(', ')}.`);
+  if (reachable.length === 0) return condition(type, 'Unknown', reasons.NotObserved, noResponseMessage(observation));
+  return condition(type, 'True', reasons.PeersReachable, `Reachable peers: ${reachable.join(', ')}.`);
 }
 
 /**
  * Builds a false CertificatesValid condition if Tessera serves an expired certificate although its Secret has a newer
  * one. Tessera reads the certificate only at startup, so this happens when a restart is blocked for weeks.
  */
-export function endedAtItsPort(observation: TesseraObservation, now: Date): Told | undefined {
-  const ended = answers(observation).flatMap(({ pod, status }) => {
+export function servedCertificateExpired(observation: TesseraObservation, now: Date): TesseraCondition | undefined {
+  const ended = sidecarReports(observation).flatMap(({ pod, status }) => {
     const { served } = status.certificate;
     return served && Date.parse(served.notAfter) <= now.getTime() ? [`pod ${pod} since ${served.notAfter}`] : [];
   });
   if (ended.length === 0) return undefined;
   const { name, namespace } = observation.tessera.metadata;
   const message = `Tessera is serving an expired certificate: ${ended.join(', ')}. Secret ${namespace}/${objectNames.tls(name)} contains a newer one, which Tessera loads when it restarts. See the Ready condition for what delays the restart, or delete the pod.`;
-  return told('CertificatesValid', 'False', reasons.CertificateExpired, message);
+  return condition('CertificatesValid', 'False', reasons.CertificateExpired, message);
 }
 
 /** Builds the VersionSupported condition from the versions that the pods report. */
-export function versionSupported(observation: TesseraObservation): Told {
+export function versionSupported(observation: TesseraObservation): TesseraCondition {
   const type = 'VersionSupported';
-  const versions = answers(observation).flatMap(({ status }) => status.version ?? []);
+  const versions = sidecarReports(observation).flatMap(({ status }) => status.version ?? []);
   const version = versions.find((one) => !isSupported(one)) ?? versions[0];
-  if (version === undefined) return told(type, 'Unknown', reasons.NotObserved, silence(observation));
+  if (version === undefined) return condition(type, 'Unknown', reasons.NotObserved, noResponseMessage(observation));
   const problem = versionProblem(version);
   const [status, reason] = isSupported(version)
     ? (['True', reasons.VersionSupported] as const)
     : (['False', reasons.VersionUnsupported] as const);
-  return told(type, status, reason, problem ? `${problem}.` : `${version} is the newest supported release.`);
+  return condition(type, status, reason, problem ? `${problem}.` : `${version} is the newest supported release.`);
 }

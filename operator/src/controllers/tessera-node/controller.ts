@@ -14,10 +14,10 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { onCordonedMachine } from '../../domain/rollout/machines.ts';
+import { onCordonedKubeNode } from '../../domain/rollout/machines.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import { Controller } from '../../runtime/controller.ts';
-import { BY_CONSORTIUM, managersOf } from './gather.ts';
+import { BY_CONSORTIUM, tesserasOf } from './gather.ts';
 import { TesseraNodeReconciler } from './reconciler.ts';
 
 const CONCURRENCY = 4;
@@ -48,7 +48,7 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
     reconcile: (key) => reconciler.reconcile(key),
     watches: [
       ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
-      { informer: deps.informers.of(NODES), keys: onCordonedMachine(deps.informers, instanceKeys) },
+      { informer: deps.informers.of(NODES), keys: onCordonedKubeNode(deps.informers, instanceKeys) },
       {
         informer: deps.informers.of(CONFIGMAPS),
         keys: (configMap: ConfigMap) =>
@@ -60,20 +60,20 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
         keys: (signer: KubeObject) =>
           tesseras
             .list()
-            .filter(({ metadata }) => places(signer.metadata.namespace!).includes(metadata.namespace!))
+            .filter(({ metadata }) => tesseraNamespaces(signer.metadata.namespace!).includes(metadata.namespace!))
             .filter(({ spec }) => spec.keys.some(({ hsmSealed }) => hsmSealed?.signerRef.name === signer.metadata.name))
             .map(keyOf),
       },
       {
         informer: deps.informers.of(CONSORTIUMS),
-        keys: (consortium: KubeObject) => managersOf(tesseras, consortium.metadata.name).map(keyOf),
+        keys: (consortium: KubeObject) => tesserasOf(tesseras, consortium.metadata.name).map(keyOf),
       },
     ],
   });
 }
 
 /** Returns the namespaces in which an organization's Tesseras can run. */
-function places(namespace: string): string[] {
+function tesseraNamespaces(namespace: string): string[] {
   return [namespace, segmentNamespace(namespace)];
 }
 

@@ -13,7 +13,7 @@ export const databaseUsable: Policy = ({ now, tessera, consortium, database, sta
       `Secret ${tessera.metadata.name}-database is missing. It held the password of the embedded database. Restore the Secret from your backup.`,
     );
   }
-  return credentialsFinding(database, now) ?? authorityFinding(database);
+  return credentialsFinding(database, now) ?? caFinding(database);
 };
 
 function credentialsFinding({ secretName, authentication, cloudNativePg }: PostgresReading, now: Date) {
@@ -41,7 +41,7 @@ function credentialsFinding({ secretName, authentication, cloudNativePg }: Postg
   );
 }
 
-function authorityFinding({ caBundle, caSource }: PostgresReading) {
+function caFinding({ caBundle, caSource }: PostgresReading) {
   if (caBundle) return undefined;
   return waiting(reasons.DatabaseCredentialsNotFound, `The database's CA certificate was not found in ${caSource}.`);
 }

@@ -7,10 +7,10 @@ import type { Finding, Policy } from './finding.ts';
 import { stalled, waiting } from './finding.ts';
 import { rotationRequest } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
-import { homeOf } from './place.ts';
+import { organizationNamespaceOf } from './place.ts';
 
 /** Returns a key's public key as recorded in the status. A status from an older release has only `publicKeys`. */
-function toldKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
+function recordedKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
   const { keys, publicKeys } = tessera.status ?? {};
   if (keys) return keys.find(({ name }) => name === key.name)?.publicKey;
   if (key.generation > 1) return undefined;
@@ -20,14 +20,14 @@ function toldKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReadi
 /**
  * Returns the recorded public key, which must never change. Undefined for a vault key, where the spec is authoritative.
  */
-export function lastingKey(observation: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
-  return key.source === 'vault' ? undefined : toldKey(observation, key);
+export function pinnedPublicKey(observation: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
+  return key.source === 'vault' ? undefined : recordedKey(observation, key);
 }
 
 /** Whether to generate the key now: generation is requested, and the key has never existed. */
-export function isToBeMade(observation: TesseraObservation, key: KeyReading): boolean {
+export function needsGenerating(observation: TesseraObservation, key: KeyReading): boolean {
   const later = observation.keys.some((other) => other.lineage === key.lineage && other.generation > key.generation);
-  return key.kind === 'missing' && key.generate && !later && toldKey(observation, key) === undefined;
+  return key.kind === 'missing' && key.generate && !later && recordedKey(observation, key) === undefined;
 }
 
 export const keysUsable: Policy = (observation) => {
@@ -42,12 +42,12 @@ export const keysUsable: Policy = (observation) => {
 };
 
 function keyFinding(observation: TesseraObservation, key: KeyReading, field: string): Finding | undefined {
-  const told = toldKey(observation, key);
+  const recorded = recordedKey(observation, key);
   if (key.kind === 'ok') {
-    if ((lastingKey(observation, key) ?? key.publicKey) === key.publicKey) return undefined;
+    if ((pinnedPublicKey(observation, key) ?? key.publicKey) === key.publicKey) return undefined;
     return stalled(
       reasons.KeyInvalid,
-      `Secret ${key.secretName} contains key ${key.publicKey}, but key ${key.name} is recorded as ${told}. No other key can decrypt the payloads sent to the recorded key. Restore the Secret from your backup.`,
+      `Secret ${key.secretName} contains key ${key.publicKey}, but key ${key.name} is recorded as ${recorded}. No other key can decrypt the payloads sent to the recorded key. Restore the Secret from your backup.`,
     );
   }
   const { secretName, name } = key;
@@ -65,9 +65,9 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
       `Secret ${secretName}, used by ${field} (${name}), does not contain ${what}: ${key.problem}.`,
     );
   }
-  if (isToBeMade(observation, key)) return undefined;
-  if (told !== undefined || key.generate) {
-    const held = told === undefined ? 'an earlier generation of a rotated key' : `key ${told}`;
+  if (needsGenerating(observation, key)) return undefined;
+  if (recorded !== undefined || key.generate) {
+    const held = recorded === undefined ? 'an earlier generation of a rotated key' : `key ${recorded}`;
     return stalled(
       reasons.KeyLost,
       `Secret ${secretName} is missing. It held ${held}. No other key can decrypt the payloads sent to that key, so the operator never regenerates it. Restore the Secret from your backup.`,
@@ -105,7 +105,7 @@ export const keysKept: Policy = (observation) => {
  */
 export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>) {
   const entries = new Map(tessera.spec.keys.map((key) => [key.name, key]));
-  const there = new Set([
+  const present = new Set([
     ...keys.flatMap((key) => (key.kind === 'ok' ? key.publicKey : [])),
     ...tessera.spec.keys.flatMap(({ vault }) => vault?.publicKey ?? []),
   ]);
@@ -113,7 +113,7 @@ export function removedKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera
   return (tessera.status?.keys ?? []).filter(({ name, publicKey }) => {
     const { lineage } = generationOf(name);
     const entry = entries.get(lineage);
-    if (there.has(publicKey) || forgotten.has(publicKey)) return false;
+    if (present.has(publicKey) || forgotten.has(publicKey)) return false;
     // If the entry still exists, its name refers to the new key, so it cannot forget the old one.
     return entry ? entry.vault !== undefined : !forgotten.has(lineage);
   });
@@ -209,12 +209,12 @@ export const signersUsable: Policy = (observation) => {
         `HsmSigner ${signer}, named by spec.keys (${name}), belongs to organization ${reading.organization}. Use an HsmSigner of the organization that owns this TesseraNode.`,
       );
     }
-    const made = observation.keys.some((key) => key.lineage === name && !isToBeMade(observation, key));
+    const made = observation.keys.some((key) => key.lineage === name && !needsGenerating(observation, key));
     if (made || reading?.kind === 'ok') continue;
     const why =
       reading?.kind === 'noSealingKey'
         ? `has no sealing key yet${reading.problem ? `: ${reading.problem}` : ': its token is being initialized'}.`
-        : `does not exist in namespace ${homeOf(observation)}. Create it, or correct spec.keys[].hsmSealed.signerRef.`;
+        : `does not exist in namespace ${organizationNamespaceOf(observation)}. Create it, or correct spec.keys[].hsmSealed.signerRef.`;
     return waiting(
       reading?.kind === 'noSealingKey' ? reasons.SealingKeyNotReady : reasons.SignerNotFound,
       `Key ${name} is sealed by HsmSigner ${signer}, which ${why}`,
@@ -228,8 +228,8 @@ export function rotationProblem(observation: TesseraObservation): string | undef
   const { tessera, keys } = observation;
   const request = rotationRequest(tessera);
   if (!request) return undefined;
-  const answered = keys.some((key) => key.kind === 'ok' && key.rotatedFor === request.value);
-  if (answered) return undefined;
+  const handled = keys.some((key) => key.kind === 'ok' && key.rotatedFor === request.value);
+  if (handled) return undefined;
   const wanted = tessera.spec.keys.filter(({ name }) => request.keys.includes(name));
   if (wanted.length === 0) return `spec.keys has no key named ${request.keys.join(', ')}`;
   if (!wanted.some(isRotatable)) {

@@ -95,7 +95,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
   ],
   [
     'a missing members CA bundle',
-    { authorities: { organization: 'P', operator: 'P' } },
+    { caBundles: { organization: 'P', operator: 'P' } },
     'waiting',
     'OrganizationNotPrepared',
     ['members-ca'],
@@ -294,7 +294,7 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
   ['a missing member directory', { directory: undefined }, 'waiting', 'DirectoryNotReady', ['demo']],
   [
     'a Tessera that the directory does not list yet',
-    { managers: ['demo-delta/delta-tessera'] },
+    { tesseras: ['demo-delta/delta-tessera'] },
     'waiting',
     'DirectoryNotReady',
     ['demo-delta/delta-tessera'],
@@ -304,18 +304,18 @@ const cases: [string, Partial<TesseraObservation>, 'waiting' | 'stalled', string
 describe('the TesseraNode checks', () => {
   it('pass when all inputs exist', () => expect(decide(observe())).toEqual([]));
 
-  it.each(cases)('report %s', (_, change, kind, reason, words) => {
+  it.each(cases)('report %s', (_, change, kind, reason, fragments) => {
     const finding = headline(decide(observe(change)));
     expect(finding).toMatchObject({ kind, reason });
-    for (const word of words) expect(finding!.message).toContain(word);
+    for (const fragment of fragments) expect(finding!.message).toContain(fragment);
   });
 
   it('pass when a missing key is about to be generated', () =>
     expect(decide(observe({ keys: missing(true) }))).toEqual([]));
 
   it('ignore an unlisted Tessera once this one has started', () => {
-    const managers = ['demo-delta/delta-tessera'];
-    expect(decide(observe({ managers, statefulSet: statefulSet('one') }))).toEqual([]);
+    const tesseras = ['demo-delta/delta-tessera'];
+    expect(decide(observe({ tesseras, statefulSet: statefulSet('one') }))).toEqual([]);
   });
 
   it('report no lost password when vault keys are recorded before the first start', () => {
@@ -326,12 +326,12 @@ describe('the TesseraNode checks', () => {
 it('a key that differs from the recorded one is reported on every reconcile', () => {
   const keys = [{ ...keyReading, publicKey: 'b3RoZXI=' }];
   let tessera = known;
-  for (let look = 0; look < 3; look += 1) {
+  for (let round = 0; round < 3; round += 1) {
     const observation = observe({ tessera, keys });
     expect(headline(decide(observation))?.reason).toBe('KeyInvalid');
-    const told = status(observation, verdict(observation, decide(observation), { kind: 'none' }), new Date());
-    expect(told).toMatchObject({ publicKeys: [PUBLIC_KEY], keys: [{ name: 'default', publicKey: PUBLIC_KEY }] });
-    tessera = { ...tessera, status: told as typeof known.status };
+    const next = status(observation, verdict(observation, decide(observation), { kind: 'none' }), new Date());
+    expect(next).toMatchObject({ publicKeys: [PUBLIC_KEY], keys: [{ name: 'default', publicKey: PUBLIC_KEY }] });
+    tessera = { ...tessera, status: next as typeof known.status };
   }
 });
 
@@ -367,14 +367,14 @@ describe('the pod of another Tessera', () => {
 
 describe('the restart of a Tessera', () => {
   const failing = { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } };
-  const homeless = pod({ ready: false });
-  homeless.status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };
+  const unschedulable = pod({ ready: false });
+  unschedulable.status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };
   it.each([
     ['is over when the new pod serves', [pod()], 'uid-of-old', true],
     ['is over when the new pod keeps crashing', [pod({ ready: false, geth: failing })], 'o', true],
     ['continues while the new pod starts', [since(4, pod({ ready: false }))], 'uid-of-old', false],
     ['is over after five minutes of starting', [since(6, pod({ ready: false }))], 'uid-of-old', true],
-    ['continues while the new pod is unschedulable', [homeless], 'uid-of-old', false],
+    ['continues while the new pod is unschedulable', [unschedulable], 'uid-of-old', false],
     ['continues while the deleted pod is still cached', [pod()], pod().metadata.uid, false],
     ['continues while there is no pod', [], 'uid-of-old', false],
   ])('%s', (_, pods, deleted, expected) => expect(restartIsOver(pods, 1, deleted, NOW)).toBe(expected));
@@ -412,17 +412,17 @@ describe('an image on another Tessera', () => {
     ['is not blamed when the database is unreachable', [bravo(waiting('CrashLoopBackOff'), true)], []],
     ['is not blamed when other Tesseras serve with it', [bravo(waiting('CrashLoopBackOff')), charlie], []],
     ['is not blamed when that Tessera serves', [charlie], []],
-  ])('%s', (_, managers, images) => expect([...failedImages(managers, NOW).keys()]).toEqual(images));
+  ])('%s', (_, tesseras, images) => expect([...failedImages(tesseras, NOW).keys()]).toEqual(images));
 
   it('blocks only rollouts to that image once it has failed, and the message names it', () => {
     const failed = failedImages([bravo(waiting('ImagePullBackOff'))], NOW);
     const change = (from: string, to: string, ready = true) => {
-      const { metadata, spec, status: seen } = running(from, { ready }, ready);
+      const { metadata, spec, status: podStatus } = running(from, { ready }, ready);
       const held = { ...metadata, labels: { 'controller-revision-hash': 'one' } };
       const set = partial<StatefulSet>({ ...statefulSet('two'), spec: { template: { spec: running(to).spec } } });
       const observation = observe({
         statefulSet: set,
-        pods: [{ apiVersion: 'v1', kind: 'Pod', metadata: held, spec, status: seen }],
+        pods: [{ apiVersion: 'v1', kind: 'Pod', metadata: held, spec, status: podStatus }],
         failedImages: failed,
       });
       return { observation, decision: rollout(observation, undefined) };
@@ -482,33 +482,33 @@ describe('the rollout decision', () => {
   });
 
   it('names the change that causes a restart', () => {
-    const say = (annotations: Record<string, string>, secretName: string) => ({
+    const podTemplate = (annotations: Record<string, string>, secretName: string) => ({
       metadata: { annotations },
       spec: { volumes: [{ name: 'config', secret: { secretName } }], containers: [{ image: 'i' }] },
     });
-    const template = say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-2');
-    const of = (running: ReturnType<typeof say>) => {
+    const template = podTemplate({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-2');
+    const of = (running: ReturnType<typeof podTemplate>) => {
       const { metadata, ...rest } = old;
       const held = partial<Pod>({ ...rest, spec: running.spec, metadata: { ...metadata, ...running.metadata } });
       const set = partial<StatefulSet>({ ...statefulSet('two'), spec: { template } });
       const decision = rollout(observe({ statefulSet: set, pods: [held] }), undefined);
       return decision.kind === 'restart' ? decision.why : decision.kind;
     };
-    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'old' }, 'config-2'))).toMatch(/^[\w ]*certificate\. /);
-    expect(of(say({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-1'))).toMatch(/^[\w ]*configuration \(members/);
+    expect(of(podTemplate({ [CERTIFICATE_ANNOTATION]: 'old' }, 'config-2'))).toMatch(/^[\w ]*certificate\. /);
+    expect(of(podTemplate({ [CERTIFICATE_ANNOTATION]: 'new' }, 'config-1'))).toMatch(/^[\w ]*configuration \(members/);
     const password = { [CERTIFICATE_ANNOTATION]: 'new', [PASSWORD_ANNOTATION]: '1' };
-    expect(of(say(password, 'config-2'))).toMatch(/^[\w ]*password\. /);
+    expect(of(podTemplate(password, 'config-2'))).toMatch(/^[\w ]*password\. /);
     expect(of(template)).toMatch(/^[\w ]*template\. /);
   });
 });
 
 describe('the TesseraNode status', () => {
   const now = new Date('2026-03-01T12:00:00Z');
-  const tell = (observation: TesseraObservation) =>
+  const statusOf = (observation: TesseraObservation) =>
     status(observation, verdict(observation, decide(observation), { kind: 'none' }), now);
 
   it('lists the URL and public keys of a serving Tessera', () => {
-    const serving = tell(observe({ statefulSet: statefulSet('one'), pods: [pod()] }));
+    const serving = statusOf(observe({ statefulSet: statefulSet('one'), pods: [pod()] }));
     expect(serving).toMatchObject({
       observedGeneration: 1,
       url: 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/',
@@ -521,8 +521,10 @@ describe('the TesseraNode status', () => {
   });
 
   it('keeps a public key whose Secret is gone or was not read', () => {
-    expect(tell(observe({ tessera: known, keys: missing(true) })).publicKeys).toEqual([PUBLIC_KEY]);
-    expect(tell(observe({ tessera: known, keys: [], database: { kind: 'unread' } })).publicKeys).toEqual([PUBLIC_KEY]);
+    expect(statusOf(observe({ tessera: known, keys: missing(true) })).publicKeys).toEqual([PUBLIC_KEY]);
+    expect(statusOf(observe({ tessera: known, keys: [], database: { kind: 'unread' } })).publicKeys).toEqual([
+      PUBLIC_KEY,
+    ]);
   });
 
   it('adds a key that was appended', () => {
@@ -531,7 +533,7 @@ describe('the TesseraNode status', () => {
       status: known.status,
     };
     const keys = [keyReading, { ...keyReading, name: 'next', lineage: 'next', publicKey: 'second' }];
-    expect(tell(observe({ tessera, keys })).publicKeys).toEqual([PUBLIC_KEY, 'second']);
+    expect(statusOf(observe({ tessera, keys })).publicKeys).toEqual([PUBLIC_KEY, 'second']);
   });
 });
 

@@ -1,5 +1,5 @@
 import { reasons } from '../../domain/reasons/tessera-node.ts';
-import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import { databaseUsable } from './decide-database.ts';
 import { keySourcesAgree, keysDiffer, keysKept, keysUsable, signersUsable } from './decide-keys.ts';
@@ -57,9 +57,9 @@ export const reachableFromOutside: Policy = (observation) => {
   return endpoint.kind === 'invalid' ? stalled(reasons.ExposureInvalid, endpoint.message) : undefined;
 };
 
-export const authoritiesExist: Policy = ({ tessera, consortium, authorities }) => {
+export const caBundlesExist: Policy = ({ tessera, consortium, caBundles }) => {
   if (!consortium) return undefined;
-  const { organization, operator, members } = authorities;
+  const { organization, operator, members } = caBundles;
   const missing = !organization ? 'organization-ca' : !operator ? 'operator-ca' : !members ? 'members-ca' : undefined;
   if (!missing) return undefined;
   return waiting(
@@ -69,12 +69,12 @@ export const authoritiesExist: Policy = ({ tessera, consortium, authorities }) =
   );
 };
 
-export const nodesAuthorityUsable: Policy = ({ tessera, nodesAuthority }) => {
-  if (nodesAuthority?.kind !== 'unusable') return undefined;
+export const nodesCaUsable: Policy = ({ tessera, nodesCa }) => {
+  if (nodesCa?.kind !== 'unusable') return undefined;
   const { name, namespace } = tessera.metadata;
   return waiting(
     reasons.CertificateNotReady,
-    `Secret ${namespace}/${nodesAuthorityName(name)}, the CA for the nodes that use this Tessera, ${nodesAuthority.problem}. Restore the Secret, or delete it so that the operator creates a new CA.`,
+    `Secret ${namespace}/${nodesCaName(name)}, the CA for the nodes that use this Tessera, ${nodesCa.problem}. Restore the Secret, or delete it so that the operator creates a new CA.`,
   );
 };
 
@@ -82,12 +82,12 @@ export const nodesAuthorityUsable: Policy = ({ tessera, nodesAuthority }) => {
  * Delays the first start until the directory lists all Tesseras in this cluster. Tessera reads its peers only at
  * startup, so an incomplete list would cause another restart.
  */
-export const directoryListsAll: Policy = ({ consortium, directory, managers, statefulSet }) => {
+export const directoryListsAll: Policy = ({ consortium, directory, tesseras, statefulSet }) => {
   if (!consortium || (directory && statefulSet)) return undefined;
   const listed = new Set(
     directory?.organizations.flatMap(({ tesseras }) => tesseras.map(({ namespace, name }) => `${namespace}/${name}`)),
   );
-  const missing = managers.filter((manager) => !listed.has(manager));
+  const missing = tesseras.filter((tesseraId) => !listed.has(tesseraId));
   if (directory && missing.length === 0) return undefined;
   return waiting(
     reasons.DirectoryNotReady,
@@ -114,8 +114,8 @@ const policies: readonly Policy[] = [
   nameUnique,
   imageKnown,
   reachableFromOutside,
-  authoritiesExist,
-  nodesAuthorityUsable,
+  caBundlesExist,
+  nodesCaUsable,
   keySourcesAgree,
   keysUsable,
   keysKept,

@@ -6,7 +6,7 @@ import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { RolloutLock } from '../../domain/workload/rollout-lock.ts';
 import { withSurge } from './build/stateful-set.ts';
 import { drain } from './drain.ts';
-import { elsewhere, type Workload } from './elsewhere.ts';
+import { observeOtherTesseras, type Workload } from './elsewhere.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';
 import type { TesseraObservation } from './observation.ts';
 import { turnIsOver } from './rollout.ts';
@@ -95,7 +95,7 @@ function cordonedCluster(names: readonly string[]) {
         pods,
         now,
         cordoned: ['cordoned'],
-        ...elsewhere(others, pods, now),
+        ...observeOtherTesseras(others, pods, now),
         ...change,
       });
       all.set(name, { ...own, budget: turns.budget(observation) });

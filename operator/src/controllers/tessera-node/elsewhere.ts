@@ -5,8 +5,8 @@ import { isRestarting, isServing, isStranded, isUnschedulable } from '../../doma
 import { podRevision } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { isStillDown } from './baseline.ts';
-import { failedImages, type OtherManager } from './failed-images.ts';
-import type { Elsewhere } from './observation.ts';
+import { failedImages, type OtherTessera } from './failed-images.ts';
+import type { OtherTesserasObservation } from './observation.ts';
 import { isSurging } from './rollout.ts';
 
 /** A TesseraNode of the consortium with its cached children. */
@@ -24,12 +24,12 @@ export interface Workload {
  * @param ownPods count as evidence for an image, never against it
  * @param nodesRunning see `failedImages`
  */
-export function elsewhere(
+export function observeOtherTesseras(
   others: readonly Workload[],
   ownPods: readonly Pod[],
   now: Date,
   nodesRunning?: (image: string) => number,
-): Elsewhere {
+): OtherTesserasObservation {
   const awaited = others.filter(({ tessera, pods }) => !isStillDown(tessera.status?.baseline, pods));
   const restarting = awaited.find(
     ({ pods, statefulSet }) => pods.some((pod) => isRestarting(pod, now)) || isSurging(statefulSet, pods, now),
@@ -37,7 +37,7 @@ export function elsewhere(
   const pending = awaited.find(
     ({ pods }) => !pods.some(isServing) && pods.some((pod) => isUnschedulable(pod) && !isStranded(pod, now)),
   );
-  const own: OtherManager = { name: '', pods: ownPods.filter(isServing), databaseLost: false };
+  const own: OtherTessera = { name: '', pods: ownPods.filter(isServing), databaseLost: false };
   return {
     restartingElsewhere: restarting?.tessera.metadata.name,
     pendingElsewhere: pending && keyString(keyOf(pending.tessera)),
@@ -52,7 +52,7 @@ export function elsewhere(
   };
 }
 
-function evidenceOf({ tessera, pods }: Workload): OtherManager {
+function evidenceOf({ tessera, pods }: Workload): OtherTessera {
   const isFalse = (type: string): boolean => getCondition(tessera.status?.conditions, type)?.status === 'False';
   return {
     name: keyString(keyOf(tessera)),

@@ -27,7 +27,7 @@ interface Turn {
 
 interface Queue {
   /** Time of each TesseraNode's last request, in order of arrival. */
-  readonly askedAt: Map<string, number>;
+  readonly requestedAt: Map<string, number>;
   pausedUntil: number;
 }
 
@@ -57,27 +57,27 @@ export class EvictionTurns {
 
   /** Whether the TesseraNode has or awaits a turn. No watch event marks the start or the end of one. */
   involves(id: string): boolean {
-    return this.#turns.has(id) || [...this.#queues.values()].some(({ askedAt }) => askedAt.has(id));
+    return this.#turns.has(id) || [...this.#queues.values()].some(({ requestedAt }) => requestedAt.has(id));
   }
 
   forget(id: string): void {
     this.#turns.delete(id);
-    for (const { askedAt } of this.#queues.values()) askedAt.delete(id);
+    for (const { requestedAt } of this.#queues.values()) requestedAt.delete(id);
   }
 
   #begin(id: string, observation: TesseraObservation): boolean {
     const { tessera, pods, evictableElsewhere } = observation;
     const now = observation.now.getTime();
-    const { askedAt, pausedUntil } = this.#queue(observation);
+    const { requestedAt, pausedUntil } = this.#queue(observation);
     const { kind } = drain(observation);
-    if (kind === 'due' || kind === 'waiting') askedAt.set(id, now);
-    else askedAt.delete(id);
-    const [next] = askedAt.keys();
+    if (kind === 'due' || kind === 'waiting') requestedAt.set(id, now);
+    else requestedAt.delete(id);
+    const [next] = requestedAt.keys();
     // The lock does not survive a restart of the operator, but an open budget does.
     if (kind !== 'due' || next !== id || now < pausedUntil || evictableElsewhere) return false;
     const pod = pods[0]!.metadata.uid!;
     if (!this.#lock.take(tessera.spec.consortiumRef.name, id, pod)) return false;
-    askedAt.delete(id);
+    requestedAt.delete(id);
     this.#turns.set(id, { pod, openedAt: now });
     return true;
   }
@@ -89,7 +89,7 @@ export class EvictionTurns {
     const queue = this.#queue(observation);
     const evicted = !pods.some(({ metadata }) => metadata.uid === turn.pod && !metadata.deletionTimestamp);
     if (turn.closedAt === undefined) {
-      const yields = now - turn.openedAt >= OPEN_MS && (queue.askedAt.size > 0 || outdatedElsewhere);
+      const yields = now - turn.openedAt >= OPEN_MS && (queue.requestedAt.size > 0 || outdatedElsewhere);
       const due = !evicted && drain(observation).kind === 'due';
       if (due && !yields && this.#lock.take(consortium, id, turn.pod)) return true;
       turn.closedAt = now;
@@ -105,9 +105,9 @@ export class EvictionTurns {
 
   #queue({ tessera, now }: TesseraObservation): Queue {
     const consortium = tessera.spec.consortiumRef.name;
-    const queue = this.#queues.get(consortium) ?? { askedAt: new Map<string, number>(), pausedUntil: 0 };
+    const queue = this.#queues.get(consortium) ?? { requestedAt: new Map<string, number>(), pausedUntil: 0 };
     this.#queues.set(consortium, queue);
-    for (const [id, at] of queue.askedAt) if (now.getTime() - at > QUEUED_MS) queue.askedAt.delete(id);
+    for (const [id, at] of queue.requestedAt) if (now.getTime() - at > QUEUED_MS) queue.requestedAt.delete(id);
     return queue;
   }
 }

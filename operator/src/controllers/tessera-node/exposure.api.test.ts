@@ -58,7 +58,7 @@ async function configOf(namespace: string): Promise<{ own: string; peers: string
 }
 
 /** Checks that alpha's URL is in its own configuration, its certificate and bravo's peer list. */
-async function isUsed(expected: string): Promise<void> {
+async function expectUrlInUse(expected: string): Promise<void> {
   await eventually(async () => (await configOf(alpha))?.own === expected, `its own URL is ${expected}`);
   await eventually(
     async () => (await configOf(bravo))?.peers.includes(expected),
@@ -68,7 +68,7 @@ async function isUsed(expected: string): Promise<void> {
   expect([...dnsNames, ...ipAddresses]).toContain(new URL(expected).hostname);
 }
 
-const manager = (organization: string, exposure?: object) => ({
+const tesseraNode = (organization: string, exposure?: object) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
   metadata: { name, namespace: `${consortium}-${organization}` },
@@ -106,13 +106,13 @@ afterAll(async () => {
 
 describe('a Tessera exposed outside the cluster', () => {
   it("waits for its load balancer's address without blocking other Tesseras", async () => {
-    await client.create(TESSERANODES, manager('alpha', { type: 'LoadBalancer' }));
+    await client.create(TESSERANODES, tesseraNode('alpha', { type: 'LoadBalancer' }));
     const condition = await eventually(async () => {
       const found = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the TesseraNode reports ExposurePending');
     expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
-    await client.create(TESSERANODES, manager('bravo'));
+    await client.create(TESSERANODES, tesseraNode('bravo'));
     await eventually(() => get(STATEFULSETS, name, bravo), 'the other Tessera starts');
     expect(await get(STATEFULSETS, name)).toBeUndefined();
     expect((await get(SERVICES, service))!.spec).toMatchObject({
@@ -125,7 +125,7 @@ describe('a Tessera exposed outside the cluster', () => {
     const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
     const key = { namespace: alpha, name: service };
     await client.patch(SERVICES, key, { status: { loadBalancer } }, { subresource: 'status' });
-    await isUsed(await url(/^https:\/\/203\.0\.113\.9:9000\/$/));
+    await expectUrlInUse(await url(/^https:\/\/203\.0\.113\.9:9000\/$/));
     expect((await templateOf(bravo))!.hostAliases).toBeUndefined();
   });
 
@@ -140,7 +140,7 @@ describe('a Tessera exposed outside the cluster', () => {
   it('uses the host name and node port in its URL, and in-cluster peers get a host alias', async () => {
     await expose({ type: 'NodePort', address: 'tm.alpha.example' });
     const found = await url(/^https:\/\/tm\.alpha\.example:3[0-9]{4}\/$/);
-    await isUsed(found);
+    await expectUrlInUse(found);
     const port = Number(new URL(found).port);
     const { clusterIP, ports } = await eventually(async () => {
       const { spec } = (await get(SERVICES, service))!;
@@ -155,7 +155,7 @@ describe('a Tessera exposed outside the cluster', () => {
   it('loses its external Service and ingress rule when exposure is removed', async () => {
     await expose(null);
     await eventually(async () => !(await get(SERVICES, service)), 'the Service is gone');
-    await isUsed(await url(/^https:\/\/tessera\..+\.svc\.cluster\.local:9000\/$/));
+    await expectUrlInUse(await url(/^https:\/\/tessera\..+\.svc\.cluster\.local:9000\/$/));
     await eventually(async () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');

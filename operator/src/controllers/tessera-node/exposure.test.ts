@@ -6,7 +6,7 @@ import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { certificateNames, knownUrl } from '../../domain/tessera/frame.ts';
 import { tesseraConfig } from './build/tessera-config.ts';
 import { decide } from './decide.ts';
-import { aliasesWithin } from './exposure.ts';
+import { inClusterAliases } from './exposure.ts';
 import { externalServiceOf } from './external-service.ts';
 import type { TesseraObservation } from './observation.ts';
 import { frameOf, planOf } from './plan.ts';
@@ -16,7 +16,7 @@ const exposed = (exposure: object, service?: ReturnType<typeof externalService>,
   observe({ tessera: { ...tesseraNode({ exposure }), ...change }, externalService: service });
 const inCluster = 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/';
 const hosts = ['alpha-tessera.demo-alpha.svc', 'alpha-tessera.demo-alpha.svc.cluster.local'];
-const tell = (observation: TesseraObservation) =>
+const statusOf = (observation: TesseraObservation) =>
   status(observation, verdict(observation, decide(observation), { kind: 'none' }), observation.now);
 const portOf = (observation: TesseraObservation) => externalServiceOf(observation)?.spec.ports?.[0];
 
@@ -45,15 +45,15 @@ describe('the URL of a Tessera', () => {
     const [p2p] = tesseraConfig(frameOf(of), planOf(of)).serverConfigs;
     expect(`${p2p!.serverAddress}/`).toBe(url);
     expect(certificateNames(frameOf(of))).toEqual(names);
-    expect(tell(of).url).toBe(url);
+    expect(statusOf(of).url).toBe(url);
   });
 
   it('is pending without an address, and a running Tessera keeps its previous URL', () => {
     const pending = exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer'));
     expect(decide(pending)).toMatchObject([{ kind: 'waiting', reason: 'ExposurePending', blocks: 'template' }]);
-    expect(tell(pending).url).toBeUndefined();
+    expect(statusOf(pending).url).toBeUndefined();
     const running = exposed({ type: 'LoadBalancer' }, undefined, { status: { url: inCluster } });
-    expect(tell(running).url).toBe(inCluster);
+    expect(statusOf(running).url).toBe(inCluster);
   });
 
   it('is refused for an invalid address', () => {
@@ -80,8 +80,8 @@ describe('the external Service of a Tessera', () => {
     const organizations = ['alpha', 'bravo', 'charlie', 'delta'].map((name) => ({ name }));
     const echo = { name: 'echo', hosted: false, remote: { cidrs } };
     const consortium = demoConsortium({ organizations: [...organizations, echo] });
-    const ranges = (managers: string[]) =>
-      externalServiceOf({ ...exposed({ type: 'LoadBalancer' }), consortium, managers })!.spec.loadBalancerSourceRanges;
+    const ranges = (tesseras: string[]) =>
+      externalServiceOf({ ...exposed({ type: 'LoadBalancer' }), consortium, tesseras })!.spec.loadBalancerSourceRanges;
     expect(ranges(['demo-alpha/alpha-tessera'])).toEqual(cidrs);
     expect(ranges(['demo-alpha/alpha-tessera', 'demo-bravo/bravo-tessera'])).toBeUndefined();
   });
@@ -100,7 +100,7 @@ describe('the external host name of an in-cluster Tessera', () => {
     name === 'tessera-p2p-external'
       ? partial<Service>({ spec: { clusterIP: `10.96.0.${namespace!.slice(5)}` } })
       : undefined;
-  const aliases = (...urls: string[]) => aliasesWithin(directory(...urls), own, 'cluster.local', service);
+  const aliases = (...urls: string[]) => inClusterAliases(directory(...urls), own, 'cluster.local', service);
 
   it('is aliased to its cluster IP', () => {
     const within = 'https://tessera.demo-2.svc.cluster.local:9000/';

@@ -21,15 +21,15 @@ export function externalEndpoint({
  * Maps the external host names of this cluster's Tesseras to their cluster IPs. Private transactions between them then
  * stay in the cluster, where NetworkPolicies can match the pods. A host name that several Tesseras share gets no alias.
  */
-export function aliasesWithin(
+export function inClusterAliases(
   directory: MemberDirectory | undefined,
   own: Key,
   clusterDomain: string,
   service: (key: Key) => Service | undefined,
 ): HostAlias[] {
-  const managers = (directory?.organizations ?? []).flatMap(({ tesseras }) => tesseras);
-  const hosts = managers.map(({ url }) => new URL(url).hostname);
-  return managers.flatMap(({ name, namespace, url }, index) => {
+  const allTesseras = (directory?.organizations ?? []).flatMap(({ tesseras }) => tesseras);
+  const hosts = allTesseras.map(({ url }) => new URL(url).hostname);
+  return allTesseras.flatMap(({ name, namespace, url }, index) => {
     const host = hosts[index]!;
     const isOwn = name === own.name && namespace === own.namespace;
     const isShared = hosts.indexOf(host) !== hosts.lastIndexOf(host);

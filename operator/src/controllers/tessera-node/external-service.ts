@@ -24,7 +24,7 @@ export async function applyExternalService(
 }
 
 export function externalServiceOf(observation: TesseraObservation): Service | undefined {
-  const { tessera, externalService, managers } = observation;
+  const { tessera, externalService, tesseras } = observation;
   const type = tessera.spec.exposure?.type ?? 'None';
   if (type === 'None') return undefined;
   const allocated = externalService?.spec?.type === 'NodePort' ? externalService.spec.ports?.[0]?.nodePort : undefined;
@@ -33,7 +33,7 @@ export function externalServiceOf(observation: TesseraObservation): Service | un
     nodePort: type === 'NodePort' ? allocated : undefined,
     // In-cluster peers also use the load balancer's address, and kube-proxy would block them. The NetworkPolicy still
     // restricts access.
-    sources: managers.length > 1 ? [] : accessOf(observation).remote.cidrs,
+    sources: tesseras.length > 1 ? [] : accessOf(observation).remote.cidrs,
   });
   return withSettings(service, tessera.spec.exposure, externalService);
 }

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { NOW } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { type Baseline, nextBaseline } from './baseline.ts';
-import { elsewhere } from './elsewhere.ts';
-import { failedImages, type OtherManager } from './failed-images.ts';
+import { observeOtherTesseras } from './elsewhere.ts';
+import { failedImages, type OtherTessera } from './failed-images.ts';
 import { turnIsOver } from './rollout.ts';
 
 const OLD = 'sidecar:1';
@@ -52,17 +52,17 @@ const unschedulable = (minutes: number): Pod => ({
   },
 });
 
-type Case = [Pod, Partial<OtherManager>?];
+type Case = [Pod, Partial<OtherTessera>?];
 
 function failed(cases: Case[], nodes = 1): string[] {
-  const managers = cases.map(([one, change], index) => ({
+  const tesseras = cases.map(([one, change], index) => ({
     name: `tessera-${index}`,
     pods: [one],
     databaseLost: false,
     baseline: healthy,
     ...change,
   }));
-  return [...failedImages(managers, NOW, () => nodes).keys()];
+  return [...failedImages(tesseras, NOW, () => nodes).keys()];
 }
 
 describe('a new sidecar image', () => {
@@ -114,8 +114,8 @@ describe('a new sidecar image', () => {
 
   it('is cleared by a replica of the waiting Tessera itself', () => {
     const others = [{ tessera: tesseraNode(), pods: [crashing], cordoned: false }];
-    expect(elsewhere(others, [pod(OLD)], NOW).failedImages?.has(NEW)).toBe(true);
-    expect(elsewhere(others, [pod(OLD), pod(NEW)], NOW).failedImages?.has(NEW)).toBe(false);
+    expect(observeOtherTesseras(others, [pod(OLD)], NOW).failedImages?.has(NEW)).toBe(true);
+    expect(observeOtherTesseras(others, [pod(OLD), pod(NEW)], NOW).failedImages?.has(NEW)).toBe(false);
   });
 });
 
@@ -129,7 +129,7 @@ it.each<[string, Baseline, Pod, boolean]>([
   ['do not wait for a Tessera that was already down and is unschedulable', down, unschedulable(1), false],
 ])('other Tesseras %s', (_, baseline, one, waits) => {
   const [tessera, pods] = [withBaseline(baseline), [one]];
-  const { restartingElsewhere, pendingElsewhere } = elsewhere([{ tessera, pods, cordoned: false }], [], NOW);
+  const { restartingElsewhere, pendingElsewhere } = observeOtherTesseras([{ tessera, pods, cordoned: false }], [], NOW);
   expect((restartingElsewhere ?? pendingElsewhere) !== undefined).toBe(waits);
   expect(turnIsOver({ tessera, pods, now: NOW }, 'deleted')).toBe(!waits);
 });

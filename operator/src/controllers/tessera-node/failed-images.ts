@@ -5,7 +5,7 @@ import type { Baseline } from './baseline.ts';
 import type { TesseraObservation } from './observation.ts';
 
 /** A Tessera whose pods are evidence for or against their images. */
-export interface OtherManager {
+export interface OtherTessera {
   readonly name: string;
   readonly pods: readonly Pod[];
   /** Whether DatabaseReachable is False. */
@@ -40,16 +40,16 @@ const KEYS_REFUSED = /^(DoorsAway|KeyRefused|KeyMissing|KeyInvalid|CredentialsMi
  * @param nodesRunning returns the number of Kubernetes nodes on which a Ready pod runs the image
  */
 export function failedImages(
-  managers: readonly OtherManager[],
+  tesseras: readonly OtherTessera[],
   now: Date,
   nodesRunning: (image: string) => number = () => 0,
 ): ReadonlyMap<string, string> {
-  const serving = managers.flatMap(({ pods }) => pods.filter(podIsReady).flatMap(({ spec }) => containersOf(spec)));
+  const serving = tesseras.flatMap(({ pods }) => pods.filter(podIsReady).flatMap(({ spec }) => containersOf(spec)));
   const served = new Set(serving.map(({ image }) => image));
-  const failures = managers.flatMap((manager) =>
-    manager.pods
+  const failures = tesseras.flatMap((tessera) =>
+    tessera.pods
       .filter((pod) => !pod.metadata.deletionTimestamp && !podIsReady(pod) && hasFailed(pod, now))
-      .flatMap((pod) => failuresOf(manager, pod, served, nodesRunning)),
+      .flatMap((pod) => failuresOf(tessera, pod, served, nodesRunning)),
   );
   const confirmed = failures.filter(
     ({ name, image, explained }) =>
@@ -59,12 +59,12 @@ export function failedImages(
 }
 
 function failuresOf(
-  manager: OtherManager,
+  tessera: OtherTessera,
   pod: Pod,
   served: ReadonlySet<string>,
   nodesRunning: (image: string) => number,
 ): Failure[] {
-  const { name, baseline } = manager;
+  const { name, baseline } = tessera;
   if (baseline?.healthy === false) return [];
   const changed = containersOf(pod.spec).filter(({ image }) => !baseline?.images.includes(image));
   const trouble = podTrouble(pod);
@@ -74,7 +74,7 @@ function failuresOf(
     const pullable = !culprit || (served.has(culprit.image) && nodesRunning(culprit.image) > 1);
     return pullable ? [] : [{ name, image: culprit.image, explained: false }];
   }
-  const explained = isExplained(manager, pod);
+  const explained = isExplained(tessera, pod);
   if (explained && !baseline) return [];
   const unready = containerStatuses(pod).flatMap((status) => (status.ready ? [] : [status.name]));
   const suspects = changed.filter((container) => unready.includes(container.name) && !served.has(container.image));
@@ -83,7 +83,7 @@ function failuresOf(
   return blamed.map(({ image }) => ({ name, image, explained }));
 }
 
-function isExplained({ databaseLost, keysLost }: OtherManager, pod: Pod): boolean {
+function isExplained({ databaseLost, keysLost }: OtherTessera, pod: Pod): boolean {
   const statuses = containerStatuses(pod);
   const keys = statuses.find(({ name, ready }) => name === 'keys' && !ready);
   const exit = keys?.state?.terminated ?? keys?.lastState?.terminated;

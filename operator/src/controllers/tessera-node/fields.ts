@@ -104,7 +104,7 @@ const keyVaultConfig = z.union([
 ]);
 
 /** Schema of `config.json` that allows only documented fields. */
-export const documentedFields = z.strictObject({
+export const tesseraConfigSchema = z.strictObject({
   mode: z.enum(['tessera', 'orion']).optional(),
   useWhiteList: z.boolean().optional(),
   disablePeerDiscovery: z.boolean().optional(),
@@ -146,4 +146,4 @@ export const documentedFields = z.strictObject({
     .optional(),
 });
 
-export type TesseraConfiguration = z.infer<typeof documentedFields>;
+export type TesseraConfiguration = z.infer<typeof tesseraConfigSchema>;

@@ -16,7 +16,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { DoorClient } from '../../domain/gateway-client/client.ts';
+import { GatewayClient } from '../../domain/gateway-client/client.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
@@ -77,8 +77,8 @@ shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
-  const doors = new DoorClient({ credentials: () => undefined });
-  vi.spyOn(doors, 'managerStatus').mockImplementation(async () => sidecarStatus());
+  const gateways = new GatewayClient({ credentials: () => undefined });
+  vi.spyOn(gateways, 'tesseraStatus').mockImplementation(async () => sidecarStatus());
   const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
   let paired: PairedStops;
   operator = await startOperator(
@@ -91,7 +91,7 @@ beforeAll(async () => {
       },
       (deps) => quorumNodeController(deps, undefined, undefined, paired),
     ],
-    doors,
+    gateways,
   );
   const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });

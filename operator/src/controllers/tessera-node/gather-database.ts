@@ -3,7 +3,7 @@ import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { givenCertificate } from '../../domain/pki/given.ts';
+import { userCertificate } from '../../domain/pki/given.ts';
 import { secretText, tlsPair } from '../../domain/pki/secrets.ts';
 import { readSecret } from '../../domain/tessera/gather-keys.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
@@ -31,8 +31,8 @@ async function readPostgres(
   const given = certificate?.secretRef?.name;
   const secretName = passwordSecretRef?.name ?? given ?? objectNames.databaseTls(of.name);
   const secret = await readSecret(deps, of.namespace, secretName);
-  const authority = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
-  const key = { namespace: of.namespace, name: authority.name };
+  const ca = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
+  const key = { namespace: of.namespace, name: ca.name };
   const configMap = deps.informers.of(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
   return {
     kind: 'postgres',
@@ -45,8 +45,8 @@ async function readPostgres(
     authentication: passwordSecretRef
       ? withPassword(secret, passwordSecretRef.key)
       : withCertificate(secret, secretName, given === undefined, deps.now()),
-    caBundle: configMap?.data?.[authority.key],
-    caSource: `ConfigMap ${authority.name}, key ${authority.key}`,
+    caBundle: configMap?.data?.[ca.key],
+    caSource: `ConfigMap ${ca.name}, key ${ca.key}`,
   };
 }
 
@@ -61,7 +61,7 @@ async function readCluster(
 ): Promise<PostgresReading> {
   const { name, database, user, certificate } = cluster;
   const secretName = certificate?.secretRef.name ?? `${name}-app`;
-  const [secret, authority] = await Promise.all([
+  const [secret, ca] = await Promise.all([
     readSecret(deps, namespace, secretName),
     readSecret(deps, namespace, `${name}-ca`),
   ]);
@@ -76,7 +76,7 @@ async function readCluster(
     authentication: certificate
       ? withCertificate(secret, secretName, false, deps.now())
       : withPassword(secret, 'password'),
-    caBundle: secretText(authority, 'ca.crt'),
+    caBundle: secretText(ca, 'ca.crt'),
     caSource: `Secret ${name}-ca, key ca.crt, which CloudNativePG creates for Cluster ${name}`,
   };
 }
@@ -97,6 +97,6 @@ function withCertificate(
     kind: 'certificate',
     credentials: pair && { certificate: pair.certificatePem, key: pair.keyPem },
     issued,
-    given: issued ? undefined : givenCertificate(secretName, secret, now),
+    given: issued ? undefined : userCertificate(secretName, secret, now),
   };
 }

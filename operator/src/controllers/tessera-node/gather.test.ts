@@ -20,7 +20,7 @@ it('ignores TesseraNodes in the wrong namespace or of a departed organization as
     byIndex: () => all,
   });
   const config = { namespace: 'quorum-operator', sidecarImage: 'signer-sidecar:1', defaultImages: {} };
-  const seen = await gather({ client: {}, informers: { of }, config, now: () => NOW } as never, own, false);
-  expect(seen.managers).toEqual(['demo-alpha/alpha-tessera', 'demo-bravo/alpha-tessera']);
-  expect(seen.namesake).toBeUndefined();
+  const observation = await gather({ client: {}, informers: { of }, config, now: () => NOW } as never, own, false);
+  expect(observation.tesseras).toEqual(['demo-alpha/alpha-tessera', 'demo-bravo/alpha-tessera']);
+  expect(observation.namesake).toBeUndefined();
 });

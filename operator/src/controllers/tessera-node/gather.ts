@@ -14,26 +14,26 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../domain/directory/directory.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { stableTrustBundle } from '../../domain/pki/authority.ts';
-import { cordonedMachine } from '../../domain/rollout/machines.ts';
+import { cordonedKubeNode } from '../../domain/rollout/machines.ts';
 import { knownUrl } from '../../domain/tessera/frame.ts';
 import { readKeys, readSecret, readSigners } from '../../domain/tessera/gather-keys.ts';
 import { containersOf, isServing, podsOf } from '../../domain/tessera/pod-state.ts';
-import { nodesAuthorityName } from '../../domain/tessera/secrets.ts';
+import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { membershipFinding } from '../../domain/workload/membership.ts';
 import type { StoreReader } from '../../runtime/store.ts';
-import { elsewhere, type Workload } from './elsewhere.ts';
-import { aliasesWithin } from './exposure.ts';
+import { observeOtherTesseras, type Workload } from './elsewhere.ts';
+import { inClusterAliases } from './exposure.ts';
 import { readDatabase } from './gather-database.ts';
-import { readNodesAuthority } from './nodes-authority.ts';
+import { readNodesCa } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
-import { homeOf } from './place.ts';
+import { organizationNamespaceOf } from './place.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
 /** Index of TesseraNodes by Consortium name, registered by the controller. */
 export const BY_CONSORTIUM = 'consortium';
 
-export function managersOf(tesseras: Pick<StoreReader<TesseraNode>, 'byIndex'>, consortium: string): TesseraNode[] {
+export function tesserasOf(tesseras: Pick<StoreReader<TesseraNode>, 'byIndex'>, consortium: string): TesseraNode[] {
   return tesseras.byIndex(BY_CONSORTIUM, consortium);
 }
 
@@ -49,20 +49,20 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: consortiumName });
   // Skip non-members and TesseraNodes in the wrong namespace. The directory never lists them, so waiting would never
   // end.
-  const managers = managersOf(deps.informers.of(TESSERANODES), consortiumName).filter(
-    (manager) => membershipFinding(manager, consortium, 'Either') === undefined,
+  const tesseras = tesserasOf(deps.informers.of(TESSERANODES), consortiumName).filter(
+    (candidate) => membershipFinding(candidate, consortium, 'Either') === undefined,
   );
   const directory = readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumName)));
   const [nodesSecret, keys, database] = await Promise.all([
-    prepared ? readSecret(deps, namespace, nodesAuthorityName(tessera.metadata.name)) : undefined,
+    prepared ? readSecret(deps, namespace, nodesCaName(tessera.metadata.name)) : undefined,
     prepared ? readKeys(deps, tessera) : [],
     prepared ? readDatabase(deps, tessera) : ({ kind: 'unread' } as const),
   ]);
   const statefulSet = cached(STATEFULSETS, tessera.metadata.name);
   const pods = podsOf(deps, keyOf(tessera));
-  const home = homeOf({ tessera, consortium });
-  const nodesAuthority = readNodesAuthority(deps, nodesSecret, { statefulSet, pods, home });
-  const others = managers
+  const organizationNamespace = organizationNamespaceOf({ tessera, consortium });
+  const nodesCa = readNodesCa(deps, nodesSecret, { statefulSet, pods, home: organizationNamespace });
+  const others = tesseras
     .filter(({ metadata }) => metadata.uid !== tessera.metadata.uid)
     .map((other) => workloadOf(deps, other));
   const now = deps.now();
@@ -78,36 +78,36 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
       defaultTesseraImage: deps.config.defaultImages.tessera,
     },
     directory,
-    authorities: {
+    caBundles: {
       organization: cached(CONFIGMAPS, objectNames.organizationCa)?.data?.['ca.crt'],
       operator: cached(CONFIGMAPS, objectNames.operatorCa)?.data?.['ca.crt'],
       members: cached(CONFIGMAPS, objectNames.membersCa)?.data?.['ca.crt'],
       memberOwners: cached(CONFIGMAPS, objectNames.membersCa)?.metadata.annotations?.[MEMBER_CAS_ANNOTATION],
       // Use a stable order, so that switching the issuing CA does not cause another restart.
-      nodes: nodesAuthority?.kind === 'usable' ? stableTrustBundle(nodesAuthority.rotation.state) : undefined,
+      nodes: nodesCa?.kind === 'usable' ? stableTrustBundle(nodesCa.rotation.state) : undefined,
     },
-    nodesAuthority,
+    nodesCa,
     keys,
-    signers: readSigners(deps, tessera, home),
+    signers: readSigners(deps, tessera, organizationNamespace),
     database,
     // The directory lists only Tesseras that have a URL.
-    managers: managers
-      .filter((manager) => knownUrl(manager, clusterDomain))
-      .map((manager) => keyString(keyOf(manager)))
+    tesseras: tesseras
+      .filter((candidate) => knownUrl(candidate, clusterDomain))
+      .map((candidate) => keyString(keyOf(candidate)))
       .sort(),
-    namesake: namesakeOf(tessera, managers),
+    namesake: namesakeOf(tessera, tesseras),
     statefulSet,
     externalService: cached(SERVICES, objectNames.externalPeerService(tessera.metadata.name)),
-    aliases: aliasesWithin(directory, keyOf(tessera), clusterDomain, (key) => deps.informers.of(SERVICES).get(key)),
+    aliases: inClusterAliases(directory, keyOf(tessera), clusterDomain, (key) => deps.informers.of(SERVICES).get(key)),
     pods,
-    cordoned: pods.flatMap((pod) => cordonedMachine(deps.informers, pod) ?? []),
-    ...elsewhere(others, pods, now, (image) => nodesRunning(deps, image)),
+    cordoned: pods.flatMap((pod) => cordonedKubeNode(deps.informers, pod) ?? []),
+    ...observeOtherTesseras(others, pods, now, (image) => nodesRunning(deps, image)),
   };
 }
 
-function namesakeOf({ metadata, spec }: TesseraNode, managers: readonly TesseraNode[]): string | undefined {
+function namesakeOf({ metadata, spec }: TesseraNode, tesseras: readonly TesseraNode[]): string | undefined {
   const age = ({ creationTimestamp = '', uid = '' }: KubeObject['metadata']) => `${creationTimestamp} ${uid}`;
-  const older = managers.find(
+  const older = tesseras.find(
     (other) =>
       other.metadata.name === metadata.name &&
       other.metadata.namespace !== metadata.namespace &&
@@ -130,7 +130,7 @@ function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): 
     statefulSet: deps.informers.of(STATEFULSETS).get(key),
     budget: deps.informers.of(PODDISRUPTIONBUDGETS).get(key),
     pods,
-    cordoned: pods.some((pod) => cordonedMachine(deps.informers, pod) !== undefined),
+    cordoned: pods.some((pod) => cordonedKubeNode(deps.informers, pod) !== undefined),
   };
 }
 

@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
 import { tesseraKeysConfigSchema } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
@@ -15,7 +15,7 @@ import {
 } from '../../../test/tessera-node/testing.ts';
 import { goldenText } from '../../../test/workload/golden.ts';
 import { podsIn } from '../../domain/workload/network-policy.ts';
-import { companionConfig, configSecret, keysConfig, tesseraFiles } from './build/config.ts';
+import { configSecret, keysConfig, tesseraFiles, tesseraSidecarConfig } from './build/config.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { tesseraNetworkPolicy } from './build/network-policy.ts';
 import { THIRD_PARTY_SOCKET } from './build/paths.ts';
@@ -24,7 +24,7 @@ import { tesseraStatefulSet } from './build/stateful-set.ts';
 import { MEMBERS_PASSWORD, tesseraConfig } from './build/tessera-config.ts';
 import { decide } from './decide.ts';
 import { externalServiceOf } from './external-service.ts';
-import { documentedFields } from './fields.ts';
+import { tesseraConfigSchema } from './fields.ts';
 import type { TesseraObservation } from './observation.ts';
 import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
 
@@ -147,7 +147,7 @@ const fixtures: Record<string, TesseraObservation> = {
     tessera: inSegment({ keys: [sealed] }),
     keys: [{ ...keyReading, source: 'hsmSealed', secretName: 'alpha-tessera-default-sealed' }],
     signers: { 'alpha-signer': { kind: 'ok', sealingKey: 'PEM' } },
-    managers: ['demo-alpha-tessera/alpha-tessera'],
+    tesseras: ['demo-alpha-tessera/alpha-tessera'],
     directory: {
       ...observe().directory!,
       organizations: observe().directory!.organizations.map((organization) => ({
@@ -229,12 +229,14 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   });
 
   it('has a Tessera configuration with only documented fields', () => {
-    expect(documentedFields.parse(configOf(observation))).toEqual(configOf(observation));
+    expect(tesseraConfigSchema.parse(configOf(observation))).toEqual(configOf(observation));
   });
 
   it('has valid configurations for the Tessera sidecar and the keys container', () => {
     const [frame, plan] = [frameOf(observation), planOf(observation)];
-    expect(companionConfigSchema.parse(companionConfig(frame, plan))).toEqual(companionConfig(frame, plan));
+    expect(tesseraSidecarConfigSchema.parse(tesseraSidecarConfig(frame, plan))).toEqual(
+      tesseraSidecarConfig(frame, plan),
+    );
     expect(tesseraKeysConfigSchema.parse(keysConfig(frame, plan))).toMatchObject(keysConfig(frame, plan));
   });
 
@@ -288,7 +290,7 @@ describe('the Tessera configuration schema', () => {
     ['a deprecated vault field', (config) => ({ ...config, keys: { ...config.keys, hashicorpKeyVaultConfig: {} } })],
     ['an unknown feature', (config) => ({ ...config, features: { enableRemoteKeyValidations: true } })],
   ])('rejects %s', (_, change) => {
-    expect(documentedFields.safeParse(change(configOf(observe()))).success).toBe(false);
+    expect(tesseraConfigSchema.safeParse(change(configOf(observe()))).success).toBe(false);
   });
 });
 

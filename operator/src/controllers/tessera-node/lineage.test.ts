@@ -26,10 +26,10 @@ const reading = (change: Partial<KeyInUse> = {}): KeyInUse => ({
 
 function rotating(
   keys: TesseraObservation['keys'],
-  { asked, spec = {} }: { asked?: string; spec?: Record<string, unknown> } = {},
+  { requested, spec = {} }: { requested?: string; spec?: Record<string, unknown> } = {},
 ): TesseraObservation {
   const tessera = tesseraNode({ keys: [sealed, second], ...spec });
-  if (asked) tessera.metadata.annotations = { [ROTATE_KEY_ANNOTATION]: asked };
+  if (requested) tessera.metadata.annotations = { [ROTATE_KEY_ANNOTATION]: requested };
   return observe({ tessera, keys });
 }
 
@@ -39,20 +39,20 @@ const due = (observation: TesseraObservation) =>
 
 describe('key rotation', () => {
   it('rotates every key once per annotation value', () => {
-    expect(due(rotating([reading(), other], { asked: 'now' }))).toEqual([
+    expect(due(rotating([reading(), other], { requested: 'now' }))).toEqual([
       ['default', 2],
       ['second', 2],
     ]);
     const made = reading({ name: 'default-g2', generation: 2, rotatedFor: 'now' });
-    expect(due(rotating([reading(), made, other], { asked: 'now' }))).toEqual([['second', 2]]);
-    expect(due(rotating([reading(), made, other], { asked: 'again' }))).toEqual([
+    expect(due(rotating([reading(), made, other], { requested: 'now' }))).toEqual([['second', 2]]);
+    expect(due(rotating([reading(), made, other], { requested: 'again' }))).toEqual([
       ['default', 3],
       ['second', 2],
     ]);
   });
 
   it('rotates only the key that the annotation names', () => {
-    expect(due(rotating([reading(), other], { asked: 'second@2026' }))).toEqual([['second', 2]]);
+    expect(due(rotating([reading(), other], { requested: 'second@2026' }))).toEqual([['second', 2]]);
   });
 
   it('rotates by the age of the newest generation', () => {
@@ -73,14 +73,14 @@ describe('key rotation', () => {
       generate: true,
       secretName: 's',
     } as const;
-    expect(due(rotating([reading(), gone, other], { asked: 'now' }))).toEqual([['second', 2]]);
+    expect(due(rotating([reading(), gone, other], { requested: 'now' }))).toEqual([['second', 2]]);
   });
 
   it('stops at the maximum number of keys', () => {
     const many = Array.from({ length: MAX_KEYS }, (_, index) =>
       reading({ name: `default-g${index + 1}`, generation: index + 1 }),
     );
-    const full = rotating(many, { asked: 'now', spec: { keys: [sealed] } });
+    const full = rotating(many, { requested: 'now', spec: { keys: [sealed] } });
     expect(due(full)).toEqual([]);
     expect(rotationProblem(full)).toContain('32 keys');
   });
@@ -88,13 +88,13 @@ describe('key rotation', () => {
   it('explains that it cannot rotate a user-supplied or unknown key', () => {
     const own = { name: 'own', secretRef: { name: 'x' } };
     const observation = rotating([reading({ name: 'own', lineage: 'own', source: 'secretRef' })], {
-      asked: 'now',
+      requested: 'now',
       spec: { keys: [own] },
     });
     expect(due(observation)).toEqual([]);
     expect(rotationProblem(observation)).toMatch(/vault.*Secret \(own\)/);
-    expect(rotationProblem(rotating([reading(), other], { asked: 'nope@1' }))).toContain('nope');
-    expect(rotationProblem(rotating([reading(), other], { asked: 'now' }))).toBeUndefined();
+    expect(rotationProblem(rotating([reading(), other], { requested: 'nope@1' }))).toContain('nope');
+    expect(rotationProblem(rotating([reading(), other], { requested: 'now' }))).toBeUndefined();
   });
 });
 
@@ -154,8 +154,8 @@ describe('the keys in use', () => {
 
   it('fall back to the status for a pod without a key annotation', () => {
     const tessera = rotating([]).tessera;
-    const told = { name: 'default', publicKey: 'default', source: 'hsmSealed', current: true } as const;
-    tessera.status = { keys: [told] };
+    const recorded = { name: 'default', publicKey: 'default', source: 'hsmSealed', current: true } as const;
+    tessera.status = { keys: [recorded] };
     expect(use([pod()], { tessera })[0]).toBe('default');
   });
 

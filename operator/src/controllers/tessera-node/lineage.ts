@@ -95,8 +95,8 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
     // Do not rotate a lineage with a gap. The gap is reported as a lost key.
     if (!newest || !own.every(isOk)) return [];
     const generation = newest.generation + 1;
-    const asked = request?.keys.includes(name) && !own.some((key) => isOk(key) && key.rotatedFor === request.value);
-    if (asked) return [{ lineage: name, generation, why: 'a rotation was requested', request: request!.value }];
+    const requested = request?.keys.includes(name) && !own.some((key) => isOk(key) && key.rotatedFor === request.value);
+    if (requested) return [{ lineage: name, generation, why: 'a rotation was requested', request: request!.value }];
     const made = newest.kind === 'ok' ? Date.parse(newest.createdAt ?? '') : Number.NaN;
     if (days === undefined || !(now.getTime() - made >= days * DAY_MS)) return [];
     return [{ lineage: name, generation, why: `the current key is older than ${days} days` }];

@@ -1,25 +1,20 @@
 import { randomBytes } from 'node:crypto';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { AUTHORITY_DAYS } from '../../domain/pki/rotate.ts';
+import { CA_DAYS } from '../../domain/pki/rotate.ts';
 import { baseSecretName, generationName } from '../../domain/tessera/key-names.ts';
 import { generateTesseraKey } from '../../domain/tessera/keys.ts';
-import {
-  databasePasswordSecret,
-  keySecret,
-  nodesAuthoritySecret,
-  sealedKeySecret,
-} from '../../domain/tessera/secrets.ts';
-import { isToBeMade } from './decide-keys.ts';
+import { databasePasswordSecret, keySecret, nodesCaSecret, sealedKeySecret } from '../../domain/tessera/secrets.ts';
+import { needsGenerating } from './decide-keys.ts';
 import { type NewKey, rotationRequest, rotationsDue } from './lineage.ts';
-import { nodesAuthorityTitle } from './nodes-authority.ts';
+import { nodesCaCommonName } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
 import { frameOf } from './plan.ts';
 
-type MakeDeps = Pick<ControllerDeps, 'applier' | 'now'>;
+type CreateDeps = Pick<ControllerDeps, 'applier' | 'now'>;
 
-export interface Made {
+export interface CreatedSecrets {
   /** Whether any Secret was created, which makes the observation stale. */
   readonly any: boolean;
   readonly rotated: readonly (NewKey & { readonly name: string })[];
@@ -29,30 +24,30 @@ export interface Made {
  * Creates the keys, the embedded database's password and the nodes' CA. Each is created once, and never in place of a
  * lost key.
  */
-export async function makeSecrets(deps: MakeDeps, observation: TesseraObservation): Promise<Made> {
+export async function createSecrets(deps: CreateDeps, observation: TesseraObservation): Promise<CreatedSecrets> {
   const frame = frameOf(observation);
-  const { database, authorities, nodesAuthority } = observation;
+  const { database, caBundles, nodesCa } = observation;
   let any = false;
   for (const key of observation.keys) {
-    if (!isToBeMade(observation, key)) continue;
+    if (!needsGenerating(observation, key)) continue;
     // Mark a rotation request that predates the first key as handled.
     const request = rotationRequest(observation.tessera)?.value;
-    any = (await makeKey(deps, observation, { lineage: key.lineage, generation: 1, why: '', request })) || any;
+    any = (await createKey(deps, observation, { lineage: key.lineage, generation: 1, why: '', request })) || any;
   }
   if (database.kind === 'embedded' && !database.hasPassword) {
     const password = randomBytes(24).toString('base64url');
     await deps.applier.createOnly(SECRETS, databasePasswordSecret(frame, password));
     any = true;
   }
-  if (!authorities.nodes && !nodesAuthority) {
-    const commonName = nodesAuthorityTitle(observation.tessera);
-    const authority = await createAuthority({ commonName, now: deps.now(), days: AUTHORITY_DAYS });
-    await deps.applier.createOnly(SECRETS, nodesAuthoritySecret(frame, authority));
+  if (!caBundles.nodes && !nodesCa) {
+    const commonName = nodesCaCommonName(observation.tessera);
+    const ca = await createCa({ commonName, now: deps.now(), days: CA_DAYS });
+    await deps.applier.createOnly(SECRETS, nodesCaSecret(frame, ca));
     any = true;
   }
   const rotated = [];
   for (const due of rotationsDue(observation, deps.now())) {
-    if (await makeKey(deps, observation, due))
+    if (await createKey(deps, observation, due))
       rotated.push({ ...due, name: generationName(due.lineage, due.generation) });
   }
   return { any: any || rotated.length > 0, rotated };
@@ -62,7 +57,7 @@ export async function makeSecrets(deps: MakeDeps, observation: TesseraObservatio
  * Generates a key and stores it sealed, or unencrypted in Development. An existing Secret is not overwritten.
  * @returns false if the Secret already exists, or if the signer has no sealing key yet
  */
-async function makeKey(deps: MakeDeps, observation: TesseraObservation, of: NewKey): Promise<boolean> {
+async function createKey(deps: CreateDeps, observation: TesseraObservation, of: NewKey): Promise<boolean> {
   const { tessera, signers } = observation;
   const frame = frameOf(observation);
   const spec = tessera.spec.keys.find(({ name }) => name === of.lineage)!;

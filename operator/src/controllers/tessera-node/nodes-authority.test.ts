@@ -1,5 +1,5 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Pod, Secret, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -9,13 +9,13 @@ import { describe, expect, it } from 'vitest';
 import { observe } from '../../../test/tessera-node/testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { CERTIFICATE_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { issuingAuthority, ROTATE_ANNOTATION, stableTrustBundle } from '../../domain/pki/authority.ts';
+import { issuingCa, ROTATE_ANNOTATION, stableTrustBundle } from '../../domain/pki/authority.ts';
 import { ensureCertificate } from '../../domain/pki/certificate.ts';
 import { certificatesOf, issuedBy } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { nodesAuthoritySecret } from '../../domain/tessera/secrets.ts';
+import { nodesCaSecret } from '../../domain/tessera/secrets.ts';
 import { decide } from './decide.ts';
-import { readNodesAuthority, rotateNodesAuthority } from './nodes-authority.ts';
+import { readNodesCa, rotateNodesCa } from './nodes-authority.ts';
 import { frameOf } from './plan.ts';
 import { configurationOf } from './rollout.ts';
 import { status } from './status.ts';
@@ -32,10 +32,10 @@ class Network {
   #version = 0;
   #configurations = 0;
   statefulSet: StatefulSet | undefined;
-  manager: Pod | undefined;
+  tesseraPod: Pod | undefined;
   node: Pod | undefined;
   /** Client certificate that geth loaded at startup. */
-  shown = '';
+  gethCertificate = '';
 
   readonly deps = {
     now: () => this.time,
@@ -47,7 +47,7 @@ class Network {
         list: () =>
           typeName(type) === typeName(SECRETS)
             ? [...this.#secrets.values()]
-            : [this.manager, this.node].flatMap((pod) => (typeName(type) === typeName(PODS) && pod ? [pod] : [])),
+            : [this.tesseraPod, this.node].flatMap((pod) => (typeName(type) === typeName(PODS) && pod ? [pod] : [])),
       }),
     },
     applier: {
@@ -83,23 +83,23 @@ class Network {
   }
 
   observe() {
-    const pods = this.manager ? [this.manager] : [];
+    const pods = this.tesseraPod ? [this.tesseraPod] : [];
     const { statefulSet } = this;
     const home = where.namespace;
-    const nodesAuthority = readNodesAuthority(this.deps, this.secret('alpha-tessera-nodes-ca'), {
+    const nodesCa = readNodesCa(this.deps, this.secret('alpha-tessera-nodes-ca'), {
       statefulSet,
       pods,
       home,
     });
-    return observe({ now: this.time, nodesAuthority, statefulSet, pods, certificates: [] });
+    return observe({ now: this.time, nodesCa, statefulSet, pods, certificates: [] });
   }
 
   /** Runs one TesseraNode reconcile: takes the next rotation step and updates the pod template. */
-  async lookAtManager(): Promise<string> {
+  async reconcileTessera(): Promise<string> {
     const observation = this.observe();
-    await rotateNodesAuthority(this.deps, observation);
-    if (observation.nodesAuthority?.kind !== 'usable') throw new Error('no authority');
-    const trusted = stableTrustBundle(observation.nodesAuthority.rotation.state);
+    await rotateNodesCa(this.deps, observation);
+    if (observation.nodesCa?.kind !== 'usable') throw new Error('no authority');
+    const trusted = stableTrustBundle(observation.nodesCa.rotation.state);
     const current = configurationOf(this.statefulSet?.spec.template) ?? '';
     if (secretText(this.secret(current), 'nodes-ca.crt') !== trusted) {
       this.#configurations += 1;
@@ -123,30 +123,29 @@ class Network {
     return `${condition?.reason}: ${condition?.message}`;
   }
 
-  restartManager(): void {
+  restartTessera(): void {
     const { spec } = this.statefulSet!.spec.template;
-    this.manager = { apiVersion: 'v1', kind: 'Pod', metadata: { ...where, name: 'alpha-tessera-0' }, spec };
+    this.tesseraPod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...where, name: 'alpha-tessera-0' }, spec };
   }
 
   /** Renews the node's client certificate, as the QuorumNode controller does. */
-  async lookAtNode(): Promise<string> {
-    const authority = issuingAuthority(this.secret('alpha-tessera-nodes-ca'))!;
+  async reconcileNode(): Promise<string> {
+    const ca = issuingCa(this.secret('alpha-tessera-nodes-ca'))!;
     const secretName = 'box-ptm-tls';
     const request = { ...where, secretName, labels: {}, commonName: 'box', usages: ['client'] as const, days: 365 };
-    return (await ensureCertificate(this.deps, { ...request, authority: { ...authority, bundle: 'ORGANIZATION' } }))
-      .fingerprint;
+    return (await ensureCertificate(this.deps, { ...request, ca: { ...ca, bundle: 'ORGANIZATION' } })).fingerprint;
   }
 
   async restartNode(): Promise<void> {
-    const annotations = { [CERTIFICATE_ANNOTATION]: await this.lookAtNode() };
+    const annotations = { [CERTIFICATE_ANNOTATION]: await this.reconcileNode() };
     const metadata = { ...where, name: 'box-0', annotations, labels: { [labels.component]: 'node' } };
     this.node = partial<Pod>({ apiVersion: 'v1', kind: 'Pod', metadata });
-    this.shown = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
+    this.gethCertificate = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
   }
 
   /** Returns the CAs that the running Tessera trusts for nodes. */
   trusted(): string[] {
-    const secretName = configurationOf(this.manager)!;
+    const secretName = configurationOf(this.tesseraPod)!;
     return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
   }
 
@@ -155,23 +154,23 @@ class Network {
    * gateway presents the Secret's current one.
    */
   refused(): string[] {
-    const certificates = { geth: this.shown, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
+    const certificates = { geth: this.gethCertificate, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
     return Object.entries(certificates)
-      .filter(([, pem]) => !this.trusted().some((authority) => issuedBy(pem, authority)))
+      .filter(([, pem]) => !this.trusted().some((ca) => issuedBy(pem, ca)))
       .map(([who]) => who);
   }
 }
 
 async function network(): Promise<Network> {
   const all = new Network();
-  const authority = await createAuthority({
+  const ca = await createCa({
     commonName: 'demo/alpha/alpha-tessera nodes',
     now: all.time,
     days: TEN_YEARS,
   });
-  all.store(nodesAuthoritySecret(frameOf(observe()), authority));
-  await all.lookAtManager();
-  all.restartManager();
+  all.store(nodesCaSecret(frameOf(observe()), ca));
+  await all.reconcileTessera();
+  all.restartTessera();
   await all.restartNode();
   return all;
 }
@@ -179,7 +178,7 @@ async function network(): Promise<Network> {
 describe("the nodes' CA of a Tessera", () => {
   it('appears in the status with its expiry, and is not rotated while new', async () => {
     const all = await network();
-    expect(await all.lookAtManager()).toMatch(/^CertificatesValid: /);
+    expect(await all.reconcileTessera()).toMatch(/^CertificatesValid: /);
     const { certificates } = status(all.observe(), { kind: 'ready', reason: 'Serving', message: '' }, all.time);
     expect(certificates).toEqual([
       {
@@ -210,16 +209,16 @@ describe("the nodes' CA of a Tessera", () => {
     // Renew the node's one-year certificate first, which is unrelated to the rotation.
     await all.restartNode();
     const [old] = all.trusted();
-    const told = new Set<string>();
+    const reported = new Set<string>();
     const trusted = new Set<number>();
     const refused: string[] = [];
     for (let tick = 1; tick <= 40; tick += 1) {
-      told.add(await all.lookAtManager());
+      reported.add(await all.reconcileTessera());
       refused.push(...all.refused());
-      await all.lookAtNode();
+      await all.reconcileNode();
       refused.push(...all.refused());
       // Tessera and the node restart at different times.
-      if (tick % 5 === 0) all.restartManager();
+      if (tick % 5 === 0) all.restartTessera();
       refused.push(...all.refused());
       if (tick % 7 === 0) await all.restartNode();
       refused.push(...all.refused());
@@ -231,7 +230,7 @@ describe("the nodes' CA of a Tessera", () => {
     expect(all.trusted()).toHaveLength(1);
     expect(all.trusted()).not.toContain(old);
     expect(Object.keys(all.secret('alpha-tessera-nodes-ca')!.data!).sort()).toEqual(['tls.crt', 'tls.key']);
-    const messages = [...told].join('\n');
+    const messages = [...reported].join('\n');
     expect(messages).toMatch(/AuthorityRotating: .*trusted by .*Pod demo-alpha\/alpha-tessera-0\./);
     expect(messages).toMatch(/old CA.* Pod demo-alpha\/box-0\./);
   });
@@ -239,14 +238,14 @@ describe("the nodes' CA of a Tessera", () => {
   it('is reported after being deleted and recreated, until Tessera restarts', async () => {
     const all = await network();
     const days = TEN_YEARS;
-    const another = await createAuthority({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
-    all.store(nodesAuthoritySecret(frameOf(observe()), another));
-    await all.lookAtManager();
-    expect(await all.lookAtManager()).toMatch(
+    const another = await createCa({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
+    all.store(nodesCaSecret(frameOf(observe()), another));
+    await all.reconcileTessera();
+    expect(await all.reconcileTessera()).toMatch(
       /^AuthorityRotating: Secret demo-alpha\/alpha-tessera-nodes-ca.*deleted.*restart.* Pod demo-alpha\/alpha-tessera-0/,
     );
-    all.restartManager();
-    expect(await all.lookAtManager()).toMatch(/^CertificatesValid: /);
+    all.restartTessera();
+    expect(await all.reconcileTessera()).toMatch(/^CertificatesValid: /);
   });
 
   it('is reported when damaged, and blocks changes to the pod template', async () => {

@@ -3,13 +3,13 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import type { GivenCertificate } from '../../domain/pki/given.ts';
+import type { UserCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { RotationView } from '../../domain/pki/rotation.ts';
 import type { KeyReading, SignerReading } from '../../domain/tessera/gather-keys.ts';
 
 /** All inputs to the decisions about one TesseraNode, as read by `gather`. */
-export interface TesseraObservation extends Elsewhere {
+export interface TesseraObservation extends OtherTesserasObservation {
   readonly now: Date;
   readonly tessera: TesseraNode;
   readonly consortium?: Consortium | undefined;
@@ -21,7 +21,7 @@ export interface TesseraObservation extends Elsewhere {
   };
   readonly directory?: MemberDirectory | undefined;
   /** CA bundles in PEM format, from the TesseraNode's namespace. */
-  readonly authorities: {
+  readonly caBundles: {
     readonly organization?: string | undefined;
     readonly operator?: string | undefined;
     readonly members?: string | undefined;
@@ -34,7 +34,7 @@ export interface TesseraObservation extends Elsewhere {
     readonly nodes?: string | undefined;
   };
   /** State of the nodes' CA. Absent until its Secret exists. */
-  readonly nodesAuthority?: NodesAuthorityReading | undefined;
+  readonly nodesCa?: NodesCaReading | undefined;
   /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
   /** Reason why the certificates could not be issued. */
@@ -47,7 +47,7 @@ export interface TesseraObservation extends Elsewhere {
   readonly signers: Readonly<Record<string, SignerReading>>;
   readonly database: DatabaseReading;
   /** Every TesseraNode of the consortium in this cluster, this one included, as `namespace/name`. */
-  readonly managers: readonly string[];
+  readonly tesseras: readonly string[];
   /** `namespace/name` of an older TesseraNode of the organization with the same name, in its other namespace. */
   readonly namesake?: string | undefined;
   readonly statefulSet?: StatefulSet | undefined;
@@ -58,13 +58,13 @@ export interface TesseraObservation extends Elsewhere {
   /** Sorted by ordinal. */
   readonly pods: readonly Pod[];
   /** Responses of the Tessera sidecars, in the order of `pods`. Absent for a pod that was not queried. */
-  readonly companions?: readonly (CompanionReading | undefined)[] | undefined;
+  readonly tesseraSidecars?: readonly (TesseraSidecarReading | undefined)[] | undefined;
   /** Cordoned Kubernetes nodes on which this Tessera's pods run. */
   readonly cordoned?: readonly string[] | undefined;
 }
 
 /** The state of the consortium's other Tesseras. */
-export interface Elsewhere {
+export interface OtherTesserasObservation {
   /** `namespace/name` of a Tessera that is down and has been waiting to be scheduled for less than five minutes. */
   readonly pendingElsewhere?: string | undefined;
   /** Whether another Tessera's disruption budget is open for a drain. */
@@ -77,7 +77,7 @@ export interface Elsewhere {
   readonly failedImages?: ReadonlyMap<string, string> | undefined;
 }
 
-export type NodesAuthorityReading =
+export type NodesCaReading =
   | {
       readonly kind: 'usable';
       readonly rotation: RotationView;
@@ -111,7 +111,7 @@ export interface PostgresReading {
         /** Whether the operator issues the certificate. */
         readonly issued: boolean;
         /** User-supplied certificate, if any. */
-        readonly given?: GivenCertificate | undefined;
+        readonly given?: UserCertificate | undefined;
       }
     | {
         readonly kind: 'password';
@@ -126,7 +126,7 @@ export interface PostgresReading {
 }
 
 /** The Tessera sidecar's response, or the reason why there is none. */
-export interface CompanionReading {
+export interface TesseraSidecarReading {
   readonly at: Date;
   readonly status?: TesseraStatus | undefined;
   readonly error?: string | undefined;

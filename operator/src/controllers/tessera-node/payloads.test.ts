@@ -18,7 +18,7 @@ class Cluster {
   #pods: Pod[] = [];
   #set: StatefulSet | undefined;
   /** Public keys that the status publishes as current. */
-  told: string[] = [];
+  published: string[] = [];
 
   constructor(replicas: number) {
     this.#replicas = replicas;
@@ -49,7 +49,7 @@ class Cluster {
     const spec = { replicas: this.#replicas, template: { metadata: { annotations } } };
     const declared = partial<StatefulSet>({ ...statefulSet(JSON.stringify(annotations)), spec });
     this.#set = withSurge(declared, surgeSince(this.#set));
-    this.told = keysInUse(observation).current.map(({ publicKey }) => publicKey);
+    this.published = keysInUse(observation).current.map(({ publicKey }) => publicKey);
     const decision = rollout({ ...observation, statefulSet: this.#set }, undefined);
     if (decision.kind === 'surge') this.#set = withSurge(declared, NOW);
     if (decision.kind === 'settle') this.#set = declared;
@@ -78,12 +78,12 @@ class Cluster {
     this.#pods.filter(({ status }) => status?.conditions?.[0]?.status === 'True').map((one) => payloadAccess(one)!);
 }
 
-function expectNothingLost({ told, serving }: Cluster): void {
+function expectNothingLost({ published, serving }: Cluster): void {
   const all = serving();
-  const sent = [...told, ...all.map(({ keys }) => keys[0]!)];
+  const sent = [...published, ...all.map(({ keys }) => keys[0]!)];
   const unread = all.flatMap(({ keys }) => sent.filter((key) => !keys.includes(key)));
   const databases = new Set(all.map(({ database }) => database));
-  if (unread.length > 0 || databases.size > 1) throw new Error(`lost: ${JSON.stringify({ told, all })}`);
+  if (unread.length > 0 || databases.size > 1) throw new Error(`lost: ${JSON.stringify({ told: published, all })}`);
 }
 
 /** Runs the simulation until all pods serve with the newest key. */
@@ -94,12 +94,12 @@ function settle(cluster: Cluster, replicas: number, sender: string): void {
     step();
     expectNothingLost(cluster);
   }
-  expect(cluster.told).toEqual([sender]);
+  expect(cluster.published).toEqual([sender]);
   expect(cluster.serving().map(({ keys }) => keys[0])).toEqual(Array(replicas).fill(sender));
 }
 
 const which = fc.nat(1);
-const happenings = (...changes: ('rotate' | 'moveDatabase')[]) =>
+const clusterEvents = (...changes: ('rotate' | 'moveDatabase')[]) =>
   fc.array(
     fc.oneof(
       { weight: 3, arbitrary: fc.constant(['reconcile'] as const) },
@@ -116,7 +116,7 @@ const newest = (steps: readonly (readonly [string, number?])[]) =>
 
 describe.each([1, 2])('a Tessera with %i replicas', (replicas) => {
   it('keeps every payload readable by every serving pod during key rotations', () => {
-    const property = fc.property(happenings('rotate'), (steps) => {
+    const property = fc.property(clusterEvents('rotate'), (steps) => {
       const cluster = new Cluster(replicas);
       settle(cluster, replicas, 'default');
       for (const [step, pod = 0] of steps) {
@@ -129,7 +129,7 @@ describe.each([1, 2])('a Tessera with %i replicas', (replicas) => {
   });
 
   it('never serves from two databases at once, if a reconcile runs before a new pod is Ready', () => {
-    const property = fc.property(happenings('rotate', 'moveDatabase'), (steps) => {
+    const property = fc.property(clusterEvents('rotate', 'moveDatabase'), (steps) => {
       const cluster = new Cluster(replicas);
       settle(cluster, replicas, 'default');
       for (const [step, pod = 0] of steps) {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { observe } from '../../../test/tessera-node/testing.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
-import { peerAuthorities } from './peer-authorities.ts';
+import { peerCas } from './peer-authorities.ts';
 
 /** One certificate per letter. */
 const bundle = (letters: string): string =>
@@ -37,13 +37,13 @@ it.each<[string, Record<string, string>, string, string]>([
   const annotations = { [TRUSTS_ANNOTATION]: trustedIn(bundle(current)) };
   const statefulSet = current ? partial<StatefulSet>({ spec: { template: { metadata: { annotations } } } }) : undefined;
   const fingerprints = Object.entries(owners).map(([name, letters]) => [name, trustedIn(bundle(letters))]);
-  const authorities = {
+  const caBundles = {
     members: bundle(Object.values(owners).join('')),
     memberOwners: JSON.stringify(Object.fromEntries(fingerprints)),
   };
-  expect(peerAuthorities(observe({ authorities, statefulSet })).join('')).toBe(bundle(expected));
+  expect(peerCas(observe({ caBundles, statefulSet })).join('')).toBe(bundle(expected));
 });
 
 it('trusts all members until the owners of the CAs are known', () => {
-  expect(peerAuthorities(observe({ authorities: { members: bundle('abc') } })).join('')).toBe(bundle('abc'));
+  expect(peerCas(observe({ caBundles: { members: bundle('abc') } })).join('')).toBe(bundle('abc'));
 });

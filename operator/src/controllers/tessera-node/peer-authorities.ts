@@ -10,12 +10,12 @@ import type { TesseraObservation } from './observation.ts';
  * The CAs of the current pod template are kept while they include the needed ones and all still belong to members.
  * @returns PEM certificates, in the order of the bundle
  */
-export function peerAuthorities(
-  observation: Pick<TesseraObservation, 'tessera' | 'authorities' | 'directory' | 'statefulSet'>,
+export function peerCas(
+  observation: Pick<TesseraObservation, 'tessera' | 'caBundles' | 'directory' | 'statefulSet'>,
 ): string[] {
-  const { tessera, authorities, directory, statefulSet } = observation;
-  const all = certificatesOf(authorities.members ?? '');
-  const owners = parseOwners(authorities.memberOwners);
+  const { tessera, caBundles, directory, statefulSet } = observation;
+  const all = certificatesOf(caBundles.members ?? '');
+  const owners = parseOwners(caBundles.memberOwners);
   if (!owners || !directory) return all;
   const peers = directory.organizations.filter(({ tesseras }) => tesseras.length > 0).map(({ name }) => name);
   const needed = [tessera.spec.organization, ...peers].flatMap((name) => owners.get(name) ?? []);

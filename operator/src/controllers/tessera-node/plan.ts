@@ -1,5 +1,5 @@
 import { createPrivateKey } from 'node:crypto';
-import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
@@ -27,8 +27,8 @@ import { externalEndpoint } from './exposure.ts';
 import { keysAtStart } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import type { PayloadAccess } from './payloads.ts';
-import { peerAuthorities } from './peer-authorities.ts';
-import { homeOf } from './place.ts';
+import { peerCas } from './peer-authorities.ts';
+import { organizationNamespaceOf } from './place.ts';
 
 export function frameOf(
   observation: Pick<TesseraObservation, 'tessera' | 'externalService' | 'operator'>,
@@ -64,7 +64,7 @@ export function accessOf(observation: TesseraObservation): TesseraAccess {
   const signers = tessera.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []);
   return {
     operatorNamespace: operator.namespace,
-    home: homeOf(observation),
+    organizationNamespace: organizationNamespaceOf(observation),
     remote: {
       cidrs: unique(remote.flatMap(({ cidrs }) => cidrs)).sort(),
       peers: remoteUrls.map(({ hostname, port }) => ({
@@ -79,7 +79,7 @@ export function accessOf(observation: TesseraObservation): TesseraAccess {
     vaults: vaultKinds(vaultsOf(observation)).map(({ url }) => {
       const { hostname, port } = new URL(url);
       const cidrs = vaultsOf(observation).flatMap((vault) =>
-        vaultPlace(vault).url === url ? (vault.cidrs ?? []) : [],
+        vaultLocation(vault).url === url ? (vault.cidrs ?? []) : [],
       );
       return { port: Number(port || 443), peers: peersOfHost(bare(hostname), unique(cidrs)) };
     }),
@@ -108,15 +108,15 @@ export function peersOf(
 
 /** Plans Tessera's configuration. The observation must have no finding that blocks the template. */
 export function planOf(observation: TesseraObservation): TesseraPlan {
-  const { directory, authorities } = observation;
-  if (!directory || !authorities.members || !authorities.nodes)
+  const { directory, caBundles } = observation;
+  if (!directory || !caBundles.members || !caBundles.nodes)
     throw new Error('the member directory or the CAs are unknown');
   return {
     peers: peersOf(directory, frameOf(observation)),
     keys: keysAtStart(observation).map((key) => keyPlan(observation, key)),
     database: databaseOf(observation),
-    memberAuthorities: peerAuthorities(observation),
-    nodesAuthority: authorities.nodes,
+    memberCas: peerCas(observation),
+    nodesCa: caBundles.nodes,
     privacyEnhancements: privacyEnhancementsOf(observation),
     forgottenKeys: forgottenKeys(observation),
   };
@@ -129,8 +129,8 @@ function keyPlan(observation: TesseraObservation, key: KeyInUse): TesseraKeyPlan
   if (source === 'vault' && spec?.vault) return { name, publicKey, source, vault: spec.vault };
   if (source === 'secretRef' && key.secretName) return { name, publicKey, source, secretName: key.secretName };
   if (source !== 'hsmSealed' || !key.secretName || !spec?.hsmSealed) throw new Error(`key ${name} has no source`);
-  const doors = [keyOpeningUrl(spec.hsmSealed.signerRef.name, homeOf(observation))];
-  return { name, publicKey, source, secretName: key.secretName, doors };
+  const gateways = [keyOpeningUrl(spec.hsmSealed.signerRef.name, organizationNamespaceOf(observation))];
+  return { name, publicKey, source, secretName: key.secretName, doors: gateways };
 }
 
 function databaseOf({ database }: TesseraObservation): TesseraDatabase {
@@ -170,7 +170,7 @@ export function podPlanOf(
     driver: database.driver,
     password: hasPassword(plan) ? passwordOf(observation) : undefined,
     certificateFingerprint,
-    trusts: trustedIn(plan.memberAuthorities.join('')),
+    trusts: trustedIn(plan.memberCas.join('')),
     resources: tessera.spec.resources as TesseraPodPlan['resources'],
     payloads: payloadsOf(plan),
     relaysQ2T: relaysQ2T(plan),

@@ -13,7 +13,7 @@ import {
 import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import {
-  AuthorityMissingError,
+  CaMissingError,
   type EnsuredCertificate,
   ensureCertificate,
   keepCertificate,
@@ -42,17 +42,17 @@ import { applyExternalService } from './external-service.ts';
 import type { Finding } from './finding.ts';
 import { gather } from './gather.ts';
 import { secondsUntilRotation } from './lineage.ts';
-import { makeSecrets } from './make-secrets.ts';
-import { rotateNodesAuthority } from './nodes-authority.ts';
+import { createSecrets } from './make-secrets.ts';
+import { rotateNodesCa } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
-import { homeOf } from './place.ts';
+import { organizationNamespaceOf } from './place.ts';
 import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
 import { endsService, type Restart, type Rollout, rollout, stepTaken, turnIsOver } from './rollout.ts';
 import { status, verdict } from './status.ts';
-import { ASK_AGAIN_SECONDS, CompanionWatch } from './watch.ts';
+import { SIDECAR_POLL_SECONDS, TesseraSidecarWatch } from './watch.ts';
 
 /** Requeue delays, in seconds. User-supplied Secrets are not watched, so they are polled. */
-const LOOK_AGAIN = { userSecrets: 5, notReady: 10, nodesStopping: 1 } as const;
+const REQUEUE_SECONDS = { userSecrets: 5, notReady: 10, nodesStopping: 1 } as const;
 /**
  * Lifetime of Tessera's certificates. It is not configurable, because Tessera reads them only at startup and each
  * renewal is a restart.
@@ -68,7 +68,7 @@ const USER_SECRETS = new Set<string>([
   reasons.CertificateExpired,
 ]);
 
-const TAKEN: Rollout = { kind: 'wait', message: 'another Tessera is restarting.' };
+const LOCK_HELD: Rollout = { kind: 'wait', message: 'another Tessera is restarting.' };
 
 interface Applied {
   readonly observation: TesseraObservation;
@@ -88,14 +88,14 @@ export class TesseraNodeReconciler {
   readonly #restarted = new Map<string, string>();
   /** StatefulSets as last written. Applying from a lagging cache would remove a temporary second pod again. */
   readonly #written = new OwnWrites<StatefulSet>();
-  readonly #companions: CompanionWatch;
+  readonly #tesseraSidecars: TesseraSidecarWatch;
 
   constructor(deps: ControllerDeps, paired: PairedStops) {
     this.#deps = deps;
     this.#paired = paired;
     this.#lock = new RolloutLock(deps.now);
     this.#evictions = new EvictionTurns(this.#lock);
-    this.#companions = new CompanionWatch(deps.doors, deps.now);
+    this.#tesseraSidecars = new TesseraSidecarWatch(deps.gateways, deps.now);
   }
 
   async reconcile(key: Key): Promise<Outcome> {
@@ -106,7 +106,7 @@ export class TesseraNodeReconciler {
       this.#evictions.forget(id);
       this.#restarted.delete(id);
       this.#paired.outages.cancel(key);
-      this.#companions.keepOnly([], id);
+      this.#tesseraSidecars.keepOnly([], id);
       return { kind: 'done' };
     }
     // The garbage collector deletes the children. Keys and volumes are kept.
@@ -118,32 +118,35 @@ export class TesseraNodeReconciler {
   async #reconcile(id: string, tessera: TesseraNode, rejections: Rejections): Promise<Outcome> {
     const namespace = tessera.metadata.namespace!;
     const prepared = await followNamespace(this.#deps, namespace);
-    const seen = await this.#gather(tessera, prepared);
-    const found = decide(seen);
+    const gathered = await this.#gather(tessera, prepared);
+    const found = decide(gathered);
     const blocked = found.some((finding) => finding.blocks === 'children');
-    const written = blocked ? undefined : await rejections.attempt(() => this.#apply(seen, found, rejections));
-    const applied: Applied = written ?? { observation: seen, findings: found };
+    const written = blocked ? undefined : await rejections.attempt(() => this.#apply(gathered, found, rejections));
+    const applied: Applied = written ?? { observation: gathered, findings: found };
     const { findings, renewSeconds } = applied;
     const decision = (await rejections.attempt(() => this.#rollOut(id, applied))) ?? this.#giveUpTurn(id);
     const forNodes = decision.kind === 'wait' && decision.forNodes;
-    const goesOn = forNodes || decision.kind === 'restart' || decision.kind === 'underway';
-    if (!goesOn && this.#paired.outages.cancel(keyOf(tessera))) this.#giveUpTurn(id);
-    this.#companions.keepOnly(applied.observation.pods, id);
-    const observation = { ...applied.observation, companions: await this.#companions.read(applied.observation) };
+    const inProgress = forNodes || decision.kind === 'restart' || decision.kind === 'underway';
+    if (!inProgress && this.#paired.outages.cancel(keyOf(tessera))) this.#giveUpTurn(id);
+    this.#tesseraSidecars.keepOnly(applied.observation.pods, id);
+    const observation = {
+      ...applied.observation,
+      tesseraSidecars: await this.#tesseraSidecars.read(applied.observation),
+    };
     const result = verdict(observation, findings, decision);
     if (result.kind === 'ready' && !rejections.interrupted) {
       const of = { namespace, name: tessera.metadata.name, label: CONFIG_LABEL, value: 'tessera' };
       await rejections.attempt(() => removeOldConfigurations(this.#deps, of));
     }
-    await this.#tell(observation, result, decision, rejections);
-    if (forNodes) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.nodesStopping };
+    await this.#writeStatus(observation, result, decision, rejections);
+    if (forNodes) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.nodesStopping };
     if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
     if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
-      return { kind: 'requeue', afterSeconds: LOOK_AGAIN.userSecrets };
+      return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.userSecrets };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
-    if (result.kind !== 'ready') return { kind: 'requeue', afterSeconds: LOOK_AGAIN.notReady };
+    if (result.kind !== 'ready') return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.notReady };
     const untilRotation = secondsUntilRotation(observation, this.#deps.now());
-    const waits = [renewSeconds, untilRotation, ASK_AGAIN_SECONDS].filter((seconds) => seconds !== undefined);
+    const waits = [renewSeconds, untilRotation, SIDECAR_POLL_SECONDS].filter((seconds) => seconds !== undefined);
     return { kind: 'requeue', afterSeconds: Math.min(...waits) };
   }
 
@@ -156,19 +159,19 @@ export class TesseraNodeReconciler {
 
   async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
     const frame = frameOf(before);
-    const ground = Promise.all([
+    const baseObjects = Promise.all([
       this.#applyChild(SERVICES, tesseraService(frame)),
       applyExternalService(this.#deps, before),
       this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(frame, accessOf(before))),
       this.#applyChild(PODDISRUPTIONBUDGETS, this.#evictions.budget(before)),
     ]);
     // Certificates are renewed even when one of these is rejected.
-    await rejections.attempt(() => ground);
+    await rejections.attempt(() => baseObjects);
     let certificates: EnsuredCertificate[];
     try {
       certificates = await this.#ensureCertificates(before);
     } catch (error) {
-      if (!(error instanceof AuthorityMissingError)) throw error;
+      if (!(error instanceof CaMissingError)) throw error;
       const finding: Finding = {
         kind: 'waiting',
         reason: reasons.CertificateNotReady,
@@ -183,7 +186,7 @@ export class TesseraNodeReconciler {
     // Keep the earlier Service: an address assigned since then is not in the certificate yet.
     const { externalService } = before;
     const observation = { ...(await this.#createSecrets(before, foundBefore)), externalService, certificates };
-    await rotateNodesAuthority(this.#deps, observation);
+    await rotateNodesCa(this.#deps, observation);
     const findings = decide(observation);
     const blocked = findings.some((finding) => finding.blocks === 'template' || !observation.statefulSet);
     if (blocked || rejections.interrupted) return { observation, findings, renewSeconds };
@@ -208,7 +211,7 @@ export class TesseraNodeReconciler {
    */
   async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<TesseraObservation> {
     if (findings.some((finding) => finding.kind === 'stalled')) return observation;
-    const { any, rotated } = await makeSecrets(this.#deps, observation);
+    const { any, rotated } = await createSecrets(this.#deps, observation);
     for (const { name, why } of rotated) {
       const message = `Generated key ${name}: ${why}. It is used once every Tessera pod has loaded it. Earlier keys remain available for decryption.`;
       this.#deps.events.event(observation.tessera, {
@@ -232,7 +235,7 @@ export class TesseraNodeReconciler {
     const { name, namespace, consortium, organization } = frame;
     const common = {
       namespace,
-      authorityNamespace: homeOf(observation),
+      caNamespace: organizationNamespaceOf(observation),
       uris: [certificateUri(consortium, organization, 'tessera', name)],
       labels: frameLabels(frame),
       owner: frame.owner,
@@ -304,7 +307,7 @@ export class TesseraNodeReconciler {
     if (!declared || findings.some((finding) => finding.blocks !== 'start')) return { kind: 'none' };
     if (decision.kind === 'settle') await this.#applyStatefulSet(declared, statefulSet);
     if (decision.kind === 'surge') {
-      if (!this.#lock.take(consortium, id)) return TAKEN;
+      if (!this.#lock.take(consortium, id)) return LOCK_HELD;
       await this.#applyStatefulSet(withSurge(declared, now), statefulSet);
     }
     return decision.kind === 'restart' ? this.#restart(id, observation, decision, declared) : decision;
@@ -322,15 +325,15 @@ export class TesseraNodeReconciler {
     const stopped = [decision.pod, decision.twin].flatMap((pod) => pod ?? []);
     const isLast = endsService(decision, pods);
     const interrupts = isLast || decision.alone;
-    const node = isLast && !outages.isPlanned(keyOf(tessera)) ? this.#paired.nodeAway(tessera) : undefined;
+    const node = isLast && !outages.isPlanned(keyOf(tessera)) ? this.#paired.restartingNode(tessera) : undefined;
     if (node) return { kind: 'wait', message: `node ${node}, which uses this Tessera, is restarting.` };
     const objection = interrupts ? outages.objection(tessera) : undefined;
     if (objection)
       return { kind: 'wait', message: `node ${objection.node} must be stopped first, but ${objection.reason}.` };
-    if (!this.#lock.take(tessera.spec.consortiumRef.name, id, uid!) && !decision.atOnce) return TAKEN;
+    if (!this.#lock.take(tessera.spec.consortiumRef.name, id, uid!) && !decision.atOnce) return LOCK_HELD;
     this.#restarted.set(id, uid!);
     const running = interrupts ? outages.plan(tessera, stopped) : [];
-    if (running.length === 0) this.#paired.note(keyOf(tessera), stopped);
+    if (running.length === 0) this.#paired.recordStop(keyOf(tessera), stopped);
     if (decision.alone) await this.#applyStatefulSet(declared, statefulSet);
     if (running.length > 0) {
       const message = `the restart interrupts Tessera, so its nodes are being stopped first (${running.join(', ')}).`;
@@ -347,7 +350,7 @@ export class TesseraNodeReconciler {
     return { kind: 'wait', message: 'a rollout step was rejected.' };
   }
 
-  async #tell(
+  async #writeStatus(
     observation: TesseraObservation,
     result: Verdict,
     decision: Rollout,

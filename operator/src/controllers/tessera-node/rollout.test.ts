@@ -14,11 +14,11 @@ const WANTED = ['new', 'old'];
 const reading = (keys = WANTED, database = 'shared') => ({ annotations: payloadAnnotations({ database, keys }) });
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 
-type Change = NonNullable<Parameters<typeof pod>[0]> & { keys?: string[]; database?: string; homeless?: boolean };
+type Change = NonNullable<Parameters<typeof pod>[0]> & { keys?: string[]; database?: string; unschedulable?: boolean };
 
-function numbered(index: number, { keys, database, homeless, ...change }: Change): Pod {
-  const { metadata, status, ...rest } = pod({ ready: !homeless, ...change });
-  const scheduled = homeless ? [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] : [];
+function numbered(index: number, { keys, database, unschedulable, ...change }: Change): Pod {
+  const { metadata, status, ...rest } = pod({ ready: !unschedulable, ...change });
+  const scheduled = unschedulable ? [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] : [];
   return {
     ...rest,
     metadata: {
@@ -92,14 +92,19 @@ describe('a restart with a second pod', () => {
   it.each<[string, Pod[], number, string]>([
     ['waits for the second pod to be created', [old()], 5, 'underway'],
     ['waits for the second pod to start', [old(), second({ ready: false })], 120, 'underway'],
-    ['waits briefly for the second pod to be scheduled', [old(), second({ homeless: true })], 10, 'underway'],
+    ['waits briefly for the second pod to be scheduled', [old(), second({ unschedulable: true })], 10, 'underway'],
     ['keeps the first pod when the second fails', [old(), second(failing)], 600, 'underway'],
     ['restarts the first pod when the second is Ready', [old(), second()], 60, 'restart'],
     ['restarts the first pod when it is not Ready', [old({ ready: false }), second({ ready: false })], 9, 'restart'],
     ['keeps the second pod while the first terminates', [old({ deleting: true }), second()], 60, 'underway'],
     ['keeps the second pod while the first is recreated', [second()], 60, 'underway'],
     ['keeps the second pod while the first starts', [first({ ready: false }), second()], 60, 'underway'],
-    ['keeps the second pod while the first is unschedulable', [first({ homeless: true }), second()], 600, 'underway'],
+    [
+      'keeps the second pod while the first is unschedulable',
+      [first({ unschedulable: true }), second()],
+      600,
+      'underway',
+    ],
     ['starts over when the second pod has disappeared', [old()], 70, 'surge'],
     ['removes the second pod when the first serves again', [first(), second()], 90, 'settle'],
     ['removes the second pod when the change is reverted', [first(), second(failing)], 90, 'settle'],
@@ -125,7 +130,7 @@ describe('a restart with a second pod', () => {
   ])('%s', (_, pods, seconds, kind) => expect(step(surging(seconds), pods).kind).toBe(kind));
 
   it('restarts the first pod alone when the second is unschedulable or never created, and reports why', () => {
-    for (const pods of [[old(), second({ homeless: true })], [old()]]) {
+    for (const pods of [[old(), second({ unschedulable: true })], [old()]]) {
       const decision = step(surging(25), pods);
       expect(decision).toMatchObject({
         kind: 'restart',
@@ -134,8 +139,8 @@ describe('a restart with a second pod', () => {
       });
       expect(stepTaken(decision)).toMatch(/^Restarting.*alpha-validator-0.*scheduled/);
     }
-    const underway = step(surging(5), [old(), second({ homeless: true })]);
-    const observation = observe({ statefulSet: surging(5), pods: [old(), second({ homeless: true })] });
+    const underway = step(surging(5), [old(), second({ unschedulable: true })]);
+    const observation = observe({ statefulSet: surging(5), pods: [old(), second({ unschedulable: true })] });
     expect(verdict(observation, [], underway)).toMatchObject({ kind: 'progressing', reason: 'RolloutUnderway' });
   });
 
@@ -197,7 +202,7 @@ it.each<[string, StatefulSet, Pod[], boolean]>([
     true,
   ],
   ['beside a second pod', surging(60), [old(), second()], false],
-  ['after the second pod could not be scheduled', surging(25), [old(), second({ homeless: true })], false],
+  ['after the second pod could not be scheduled', surging(25), [old(), second({ unschedulable: true })], false],
 ])('endsService is true only if the last serving pod stops in turn: a restart %s', (_, set, pods, expected) => {
   const decision = step(set, pods);
   expect(decision.kind === 'restart' && endsService(decision, pods)).toBe(expected);

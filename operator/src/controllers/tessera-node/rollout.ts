@@ -1,6 +1,6 @@
 import type { Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { hasFailed, isStranded, PATIENCE_MS } from '../../domain/tessera/pod-state.ts';
+import { hasFailed, isStranded, POD_WAIT_MS } from '../../domain/tessera/pod-state.ts';
 import { podIsReady, podName, podRevision, podTrouble, readySince } from '../../domain/workload/pod.ts';
 import { isStillDown } from './baseline.ts';
 import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
@@ -54,13 +54,15 @@ export function rollout(
   if (revisions.some(({ revision }) => revision === 'unknown')) return { kind: 'underway' };
   const since = surgeSince(statefulSet);
   if (since) return surging(statefulSet, revisions, observation.now.getTime() - since.getTime(), lockedBy);
-  const apart = pods.filter((pod) => mayServeBeside(pod, statefulSet.spec?.template) === false);
-  if (apart.length > 0 && apart.length < pods.length) return { ...stopAll(apart, statefulSet), atOnce: true };
+  const incompatible = pods.filter((pod) => mayServeBeside(pod, statefulSet.spec?.template) === false);
+  if (incompatible.length > 0 && incompatible.length < pods.length)
+    return { ...stopAll(incompatible, statefulSet), atOnce: true };
   const outdated = revisions.filter(({ revision }) => revision === 'outdated');
   const suspect = outdated.flatMap(({ pod }) => suspectImage(observation, pod) ?? [])[0];
   if (suspect) return { kind: 'wait', message: suspect };
   const busy = outagePlanned ? lockedBy : (restartingElsewhere ?? lockedBy);
-  if (apart.length > 1) return busy && pods.some(podIsReady) ? waitFor(busy) : stopAll(apart, statefulSet);
+  if (incompatible.length > 1)
+    return busy && pods.some(podIsReady) ? waitFor(busy) : stopAll(incompatible, statefulSet);
   const idle = outdated.find(({ ready }) => !ready);
   if (idle) return restart(idle.pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
   if (revisions.some(({ ready }) => !ready) || pods.length < (statefulSet.spec?.replicas ?? 1))
@@ -69,21 +71,24 @@ export function rollout(
   if (busy) return waitFor(busy);
   const { pod } = outdated[0]!;
   if (pods.length > 1) return restart(pod, statefulSet, 'The other replica keeps serving');
-  if (apart.length > 0) return stopAll(apart, statefulSet);
+  if (incompatible.length > 0) return stopAll(incompatible, statefulSet);
   if (!outagePlanned && mayServeBeside(pod, statefulSet.spec?.template)) return surge(pod, statefulSet);
   return restart(pod, statefulSet, 'No other Tessera is restarting');
 }
 
-const APART = 'Old and new pods cannot read the same payloads, so they must not serve at the same time';
+const INCOMPATIBLE = 'Old and new pods cannot read the same payloads, so they must not serve at the same time';
 
 function stopAll([pod, twin]: readonly Pod[], statefulSet: StatefulSet): Restart {
-  return { ...restart(pod!, statefulSet, APART), twin };
+  return { ...restart(pod!, statefulSet, INCOMPATIBLE), twin };
 }
 
 function surge(pod: Pod, statefulSet: StatefulSet): Rollout {
   const { name } = statefulSet.metadata;
-  const news = changed(pod, statefulSet).join(', ');
-  return { kind: 'surge', message: `Starting pod ${name}-1 to serve while pod ${name}-0 restarts to apply ${news}.` };
+  const changes = changed(pod, statefulSet).join(', ');
+  return {
+    kind: 'surge',
+    message: `Starting pod ${name}-1 to serve while pod ${name}-0 restarts to apply ${changes}.`,
+  };
 }
 
 /**
@@ -105,9 +110,9 @@ export function stepTaken(decision: Rollout): string | undefined {
   return decision.kind === 'surge' || decision.kind === 'settle' ? decision.message : undefined;
 }
 
-const waitFor = (manager: string): Rollout => ({
+const waitFor = (tessera: string): Rollout => ({
   kind: 'wait',
-  message: `TesseraNode ${manager} is restarting, and only one Tessera restarts at a time.`,
+  message: `TesseraNode ${tessera} is restarting, and only one Tessera restarts at a time.`,
 });
 
 interface Revision {
@@ -120,11 +125,11 @@ interface Revision {
  * Time for a second pod to be scheduled. It is short because, with one consortium pod per Kubernetes node, a pending
  * pod would take the place of the next pod that restarts.
  */
-const PLACE_MS = 20_000;
+const SCHEDULE_TIMEOUT_MS = 20_000;
 /**
  * A second pod still unscheduled after this long has lost its place, or the operator was down. It gets another attempt.
  */
-const PLACE_LOST_MS = 60_000;
+const RESCHEDULE_AFTER_MS = 60_000;
 
 /**
  * Decides the next step of a restart with a second pod. It depends only on cluster state, so a new operator process can
@@ -141,20 +146,20 @@ function surging(
   const first = revisions.find(isFirst);
   const second = revisions.find((one) => !isFirst(one));
   const settle = (why: string): Rollout => ({ kind: 'settle', message: `Removing the second pod. ${why}.` });
-  const isApart = (one: Revision) => mayServeBeside(one.pod, statefulSet.spec?.template) === false;
+  const isIncompatible = (one: Revision) => mayServeBeside(one.pod, statefulSet.spec?.template) === false;
   // This applies even while the first pod is missing, because it returns with the new template.
-  if (second && isApart(second)) return settle(APART);
+  if (second && isIncompatible(second)) return settle(INCOMPATIBLE);
   if (!first) return { kind: 'underway' };
   const { pod, revision, ready } = first;
-  if (ready && isApart(first)) return settle(APART);
+  if (ready && isIncompatible(first)) return settle(INCOMPATIBLE);
   if (ready && revision === 'current') return settle(`Pod ${pod.metadata.name} is updated and serving`);
   // Removing the outdated second pod also lets another Tessera take its turn.
   if (ready && second?.revision === 'outdated') return settle('Its pod template is outdated');
   if (revision === 'current') return { kind: 'underway' };
   if (!ready) return restart(pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
-  const noPlace = !second || podTrouble(second.pod)?.kind === 'unschedulable';
-  if (!second?.ready && !(noPlace && age > PLACE_MS)) return { kind: 'underway' };
-  if (noPlace && age > PLACE_LOST_MS) return surge(pod, statefulSet);
+  const unscheduled = !second || podTrouble(second.pod)?.kind === 'unschedulable';
+  if (!second?.ready && !(unscheduled && age > SCHEDULE_TIMEOUT_MS)) return { kind: 'underway' };
+  if (unscheduled && age > RESCHEDULE_AFTER_MS) return surge(pod, statefulSet);
   if (lockedBy) return waitFor(lockedBy);
   if (second?.ready) return restart(pod, statefulSet, `Pod ${second.pod.metadata.name} serves during the restart`);
   return {
@@ -171,7 +176,7 @@ export function isSurging(statefulSet: StatefulSet | undefined, pods: readonly P
   const since = surgeSince(statefulSet);
   if (!since || !pods.every(podIsReady)) return false;
   const last = Math.max(...[since, ...pods.flatMap((pod) => readySince(pod) ?? [])].map((time) => time.getTime()));
-  return now.getTime() - last <= PATIENCE_MS;
+  return now.getTime() - last <= POD_WAIT_MS;
 }
 
 /**
@@ -215,14 +220,14 @@ function changed(pod: Pod, statefulSet: StatefulSet): string[] {
     JSON.stringify(get(pod)) !== JSON.stringify(get(template));
   const annotation = (name: string) => (of: PodTemplateSpec | undefined) => of?.metadata?.annotations?.[name];
   const image = (of: PodTemplateSpec | undefined) => of?.spec?.containers?.map((one) => one.image);
-  const news = [
+  const changes = [
     ...(differs(annotation(CERTIFICATE_ANNOTATION)) ? ['a new certificate'] : []),
     ...(differs(annotation(TRUSTS_ANNOTATION)) ? ['updated member CAs'] : []),
     ...(differs(annotation(PASSWORD_ANNOTATION)) ? ['a new database password'] : []),
     ...(differs(configurationOf) ? ['a new configuration (members, keys, database or node CA)'] : []),
     ...(differs(image) ? ['a new image'] : []),
   ];
-  return news.length > 0 ? news : ['a new pod template'];
+  return changes.length > 0 ? changes : ['a new pod template'];
 }
 
 /** Returns the name of the configuration Secret that a pod or template mounts. */

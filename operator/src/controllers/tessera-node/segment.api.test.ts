@@ -55,7 +55,7 @@ const becomes = (type: ResourceType<QuorumNode | TesseraNode>, name: string, rea
     return condition?.reason === reason ? condition : undefined;
   }, `${type.kind} ${name} has reason ${reason}`);
 
-function manager(name: string, namespace: string, segmentOf: string): UntypedObject {
+function tesseraNode(name: string, namespace: string, segmentOf: string): UntypedObject {
   const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
   const spec = { keys, database: { embedded: {} }, segment: segmentOf };
   const tessera = testMember(consortium, 'TesseraNode', name, spec);
@@ -110,7 +110,7 @@ describe('a dedicated Tessera namespace', () => {
 
 describe('a TesseraNode in a dedicated namespace', () => {
   it("has its workload and keys there, and a certificate from the organization's CA", async () => {
-    await client.create(TESSERANODES, manager('box', segment, 'Namespace'));
+    await client.create(TESSERANODES, tesseraNode('box', segment, 'Namespace'));
     const statefulSet = await exists(STATEFULSETS, 'box');
     await Promise.all([
       exists(SERVICES, 'box'),
@@ -119,8 +119,8 @@ describe('a TesseraNode in a dedicated namespace', () => {
       exists(SECRETS, 'box-nodes-ca'),
     ]);
     const certificate = new X509Certificate(secretText((await exists(SECRETS, 'box-tls'))!, 'tls.crt')!);
-    const authority = secretText((await exists(SECRETS, 'organization-ca', home))!, 'tls.crt')!;
-    expect(certificate.verify(new X509Certificate(authority).publicKey)).toBe(true);
+    const ca = secretText((await exists(SECRETS, 'organization-ca', home))!, 'tls.crt')!;
+    expect(certificate.verify(new X509Certificate(ca).publicKey)).toBe(true);
     expect(certificate.subjectAltName).toContain(`DNS:box.${segment}.svc.cluster.local`);
     expect(certificate.subjectAltName).toContain(`quorum-operator://${consortium}/alpha/tessera/box`);
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace: segment, name: 'default' } };
@@ -171,14 +171,14 @@ describe('a TesseraNode in a dedicated namespace', () => {
     // creationTimestamp, which decides which is older, has a resolution of one second.
     const made = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
     await eventually(() => Date.now() - made > 1_000, 'a second later');
-    await client.create(TESSERANODES, manager('box', home, 'Shared'));
+    await client.create(TESSERANODES, tesseraNode('box', home, 'Shared'));
     expect((await becomes(TESSERANODES, 'box', 'NameTaken', home)).message).toContain(`${segment}/box`);
     expect(await get(SECRETS, 'box-tls', home)).toBeUndefined();
     await client.delete(TESSERANODES, { namespace: home, name: 'box' });
   });
 
   it('names the correct namespace when spec.segment does not match', async () => {
-    await client.create(TESSERANODES, manager('stray', segment, 'Shared'));
+    await client.create(TESSERANODES, tesseraNode('stray', segment, 'Shared'));
     expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home}.`);
   });
 });
@@ -187,7 +187,7 @@ it('a TesseraNode stalls in a dedicated namespace that the Consortium does not d
   const namespace = `${consortium}-bravo-tessera`;
   const held = { [labels.consortium]: consortium, [labels.organization]: 'bravo' };
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const tessera = manager('lost', namespace, 'Namespace');
+  const tessera = tesseraNode('lost', namespace, 'Namespace');
   tessera.spec.organization = 'bravo';
   await client.create(TESSERANODES, tessera);
   expect((await becomes(TESSERANODES, 'lost', 'SegmentNotDeclared', namespace)).message).toContain(

@@ -1,4 +1,4 @@
-import { type VaultKey, vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { type VaultKey, vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
 import { quotable } from '../../domain/workload/log-error.ts';
 import { START_SECONDS } from './build/containers.ts';
@@ -7,9 +7,9 @@ import type { TesseraObservation } from './observation.ts';
 /** A Tessera startup failure, with the error from its log. */
 export interface StartFailure {
   readonly pod: string;
-  readonly words: string;
+  readonly message: string;
   /** Whether the error concerns the database, as opposed to the configuration, a vault or an unknown cause. */
-  readonly ofDatabase: boolean;
+  readonly isDatabaseError: boolean;
 }
 
 type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
@@ -20,8 +20,8 @@ const SIGNALS = 128;
 const STOP_SECONDS = 90;
 /** A frame of a Java stack trace. */
 const FRAME = /^\s*(at |\.\.\. \d+ (more|common))/;
-const TELLING = /error|exception|fatal|cause/i;
-const OF_DATABASE = /jdbc|sql|database|hikari|datasource|initialize pool|password authentication/i;
+const ERROR_LINE = /error|exception|fatal|cause/i;
+const DATABASE_ERROR = /jdbc|sql|database|hikari|datasource|initialize pool|password authentication/i;
 
 /**
  * Returns the failure of the first pod whose Tessera exited on its own or hung at startup, and has not become Ready
@@ -38,8 +38,8 @@ export function startFailure({
     if (!container || container.ready) continue;
     const ended = container.state?.terminated ?? container.lastState?.terminated;
     if (!ended || ended.exitCode === 0 || (ended.exitCode >= SIGNALS && !hung(ended))) continue;
-    const words = lastWords(ended.message ?? '') ?? `exit code ${ended.exitCode}`;
-    return { pod: metadata.name, words, ofDatabase: OF_DATABASE.test(withoutNames(words, vaults)) };
+    const message = lastErrorLine(ended.message ?? '') ?? `exit code ${ended.exitCode}`;
+    return { pod: metadata.name, message, isDatabaseError: DATABASE_ERROR.test(withoutNames(message, vaults)) };
   }
   return undefined;
 }
@@ -50,24 +50,24 @@ export function startFailure({
  */
 function hung({ message = '', startedAt = '', finishedAt = '' }: Terminated): boolean {
   const seconds = (Date.parse(finishedAt) - Date.parse(startedAt)) / 1000;
-  return seconds >= START_SECONDS && seconds <= START_SECONDS + STOP_SECONDS && TELLING.test(message);
+  return seconds >= START_SECONDS && seconds <= START_SECONDS + STOP_SECONDS && ERROR_LINE.test(message);
 }
 
 /**
  * Extracts the last error line from the log tail that the kubelet provides, without its timestamp, thread and level.
  */
-function lastWords(log: string): string | undefined {
+function lastErrorLine(log: string): string | undefined {
   const lines = log.split('\n').filter((line) => line.trim() !== '' && !FRAME.test(line));
-  const line = lines.findLast((one) => TELLING.test(one)) ?? lines.at(-1);
+  const line = lines.findLast((one) => ERROR_LINE.test(one)) ?? lines.at(-1);
   return line && quotable(line.replace(/^[-\d:.,TZ ]+\[[^\]]*\] (ERROR|WARN|INFO) +/, ''));
 }
 
 /** Removes vault hosts and paths from an error, because they may contain words that suggest a database. */
-function withoutNames(words: string, vaults: readonly VaultKey[]): string {
+function withoutNames(message: string, vaults: readonly VaultKey[]): string {
   const names = vaults.flatMap((vault) => {
     const declared = Object.values(vault.hashicorp ?? vault.azure ?? vault.aws ?? {});
-    return [new URL(vaultPlace(vault).url).hostname, ...declared.filter((value) => typeof value === 'string')];
+    return [new URL(vaultLocation(vault).url).hostname, ...declared.filter((value) => typeof value === 'string')];
   });
   // Remove the longest first, because one name may contain another.
-  return names.sort((a, b) => b.length - a.length).reduce((rest, name) => rest.replaceAll(name, ''), words);
+  return names.sort((a, b) => b.length - a.length).reduce((rest, name) => rest.replaceAll(name, ''), message);
 }

@@ -3,7 +3,7 @@ import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-st
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
-import type { GivenCertificate } from '../../domain/pki/given.ts';
+import type { UserCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import { certificateStatuses } from '../../domain/pki/status.ts';
 import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
@@ -18,21 +18,21 @@ import { getCondition, readyFrom, setCondition, type Verdict } from '../../runti
 import { nextBaseline } from './baseline.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import {
-  answers,
   databaseReachable,
-  endedAtItsPort,
   keysAvailable,
+  observedPeers,
   peersReachable,
-  peersSeen,
+  servedCertificateExpired,
+  sidecarReports,
   versionSupported,
 } from './conditions.ts';
 import { headline } from './decide.ts';
-import { lastingKey, removedKeys } from './decide-keys.ts';
+import { pinnedPublicKey, removedKeys } from './decide-keys.ts';
 import { drain } from './drain.ts';
 import { externalEndpoint } from './exposure.ts';
 import type { Finding } from './finding.ts';
 import { keysInUse } from './lineage.ts';
-import { nodesAuthorityCertificate, nodesAuthorityMadeAnew, nodesAuthorityRotation } from './nodes-authority.ts';
+import { nodesCaCertificate, nodesCaRecreatedMessage, nodesCaRotationMessage } from './nodes-authority.ts';
 import type { TesseraObservation } from './observation.ts';
 import { frameOf, peersOf } from './plan.ts';
 import type { Rollout } from './rollout.ts';
@@ -65,7 +65,7 @@ function healthVerdict(observation: TesseraObservation, findings: readonly Findi
 }
 
 function dnsOf(observation: TesseraObservation): DnsCondition[] {
-  const reports = answers(observation).map(({ pod, status }) => ({ pod, dns: status.dns }));
+  const reports = sidecarReports(observation).map(({ pod, status }) => ({ pod, dns: status.dns }));
   return dnsCondition(observation.tessera.status?.conditions, reports, observation.pods);
 }
 
@@ -75,7 +75,7 @@ function dnsOf(observation: TesseraObservation): DnsCondition[] {
  */
 function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
   const { tessera, database } = observation;
-  const states = answers(observation).map(({ status }) => status.database.state);
+  const states = sidecarReports(observation).map(({ status }) => status.database.state);
   const before = getCondition(tessera.status?.conditions, 'Ready');
   const unrefuted = before?.reason === reasons.DatabaseNotWritable && !states.includes('reachable');
   if (!states.includes('readOnly') && !unrefuted) return undefined;
@@ -116,8 +116,8 @@ function podVerdict(observation: TesseraObservation): Verdict | undefined {
 }
 
 function crashIn(observation: TesseraObservation, pod: Pod): Crash | undefined {
-  const answered = answers(observation).some((answer) => answer.pod === pod.metadata.name);
-  return crashOf(pod, answered ? { companion: true } : {});
+  const responded = sidecarReports(observation).some((report) => report.pod === pod.metadata.name);
+  return crashOf(pod, responded ? { companion: true } : {});
 }
 
 /**
@@ -132,8 +132,10 @@ function troubleOf(
   const crash = crashIn(observation, pod);
   const failure = trouble.container === 'tessera' ? startFailure({ ...observation, pods: [pod] }) : undefined;
   const cause = [keysAvailable(observation), databaseReachable(observation)].find(({ status }) => status === 'False');
-  const isQuoted = failure ? (cause?.message ?? failure.words).includes(failure.words) : trouble.container === 'keys';
-  const explanation = cause?.message ?? failure?.words;
+  const isQuoted = failure
+    ? (cause?.message ?? failure.message).includes(failure.message)
+    : trouble.container === 'keys';
+  const explanation = cause?.message ?? failure?.message;
   if (explanation === undefined) return trouble.message;
   return `${isQuoted && crash?.container === trouble.container ? crash?.summary : trouble.message}; ${explanation}`;
 }
@@ -211,9 +213,12 @@ function keyFields(observation: TesseraObservation): Pick<TesseraNodeStatus, 'pu
   if (removedKeys(observation).length > 0) return { publicKeys: previous?.publicKeys, keys: previous?.keys };
   const { current, decrypting } = keysInUse(observation);
   // Keep the first recorded public key, so that a Secret holding a different key is detected.
-  const asTold = (key: KeyInUse) => ({ ...key, publicKey: lastingKey(observation, key) ?? key.publicKey });
+  const withRecordedKey = (key: KeyInUse) => ({
+    ...key,
+    publicKey: pinnedPublicKey(observation, key) ?? key.publicKey,
+  });
   const read = new Map([...current, ...decrypting].map((key) => [key.name, key]));
-  const told = [...current, ...decrypting].map((key) => keyStatus(asTold(key), current.includes(key)));
+  const reported = [...current, ...decrypting].map((key) => keyStatus(withRecordedKey(key), current.includes(key)));
   // A key whose Secret is lost stays current while its pod runs. A forgotten key does not.
   const isInUse = (name: string) => {
     const { lineage } = generationOf(name);
@@ -223,9 +228,9 @@ function keyFields(observation: TesseraObservation): Pick<TesseraNodeStatus, 'pu
   const gone = (previous?.keys ?? [])
     .filter(({ name }) => !read.has(name))
     .map((key) => ({ ...key, current: key.current && isInUse(key.name) }));
-  const keys = [...told, ...gone];
+  const keys = [...reported, ...gone];
   const complete = observation.keys.length > 0 && observation.keys.every(({ kind }) => kind === 'ok');
-  const publicKeys = complete ? told.map(({ publicKey }) => publicKey) : previous?.publicKeys;
+  const publicKeys = complete ? reported.map(({ publicKey }) => publicKey) : previous?.publicKeys;
   return { publicKeys, keys: keys.length > 0 ? keys : undefined };
 }
 
@@ -243,8 +248,8 @@ function keyStatus({ name, publicKey, source, secretName, createdAt }: KeyInUse,
 /** Builds the status fields that the sidecars report. Previous values are kept while no sidecar responds. */
 function observedFields(observation: TesseraObservation): Partial<TesseraNodeStatus> {
   const previous = observation.tessera.status;
-  const all = answers(observation);
-  const { reachable, unreachable } = peersSeen(observation);
+  const all = sidecarReports(observation);
+  const { reachable, unreachable } = observedPeers(observation);
   const first = all[0]?.status;
   return {
     version: first?.version ?? previous?.version,
@@ -283,8 +288,8 @@ function databaseStatus(observation: TesseraObservation): TesseraNodeStatus['dat
  */
 function jvmOfAll(all: readonly TesseraStatus[]): TesseraNodeStatus['jvm'] {
   const running = all.filter(({ reachable }) => reachable);
-  const told = (running.length > 0 ? running : all).map(({ jvm }) => jvmStatus(jvm));
-  return told.find((jvm) => !jvm.dumpsOff) ?? told[0];
+  const reported = (running.length > 0 ? running : all).map(({ jvm }) => jvmStatus(jvm));
+  return reported.find((jvm) => !jvm.dumpsOff) ?? reported[0];
 }
 
 /** Summarizes the dump settings. For a process that is not a JVM, only the kernel settings are meaningful. */
@@ -321,7 +326,7 @@ function conditionsOf(observation: TesseraObservation, now: Date) {
 
 /** Returns the TesseraNode's certificates and its nodes' CA. */
 function issuedTo(observation: TesseraObservation): EnsuredCertificate[] | undefined {
-  return observation.certificates && [...observation.certificates, ...nodesAuthorityCertificate(observation)];
+  return observation.certificates && [...observation.certificates, ...nodesCaCertificate(observation)];
 }
 
 function certificateCondition(observation: TesseraObservation, now: Date) {
@@ -333,17 +338,18 @@ function certificateCondition(observation: TesseraObservation, now: Date) {
   const condition = certificatesValid({ owner: tessera, now, certificates, known, given, problem });
   if (condition.status !== 'True') return [condition];
   const { type, status, reason } = condition;
-  const anew = nodesAuthorityMadeAnew(observation);
-  if (anew !== undefined) return [{ type, status: 'False' as const, reason: reasons.AuthorityRotating, message: anew }];
-  const rotating = nodesAuthorityRotation(observation);
-  const told =
+  const recreated = nodesCaRecreatedMessage(observation);
+  if (recreated !== undefined)
+    return [{ type, status: 'False' as const, reason: reasons.AuthorityRotating, message: recreated }];
+  const rotating = nodesCaRotationMessage(observation);
+  const reported =
     rotating !== undefined && reason === reasons.CertificatesValid
       ? { type, status, reason: reasons.AuthorityRotating, message: `${rotating}.` }
       : condition;
-  return [endedAtItsPort(observation, now) ?? told];
+  return [servedCertificateExpired(observation, now) ?? reported];
 }
 
-function givenOf({ database }: TesseraObservation): GivenCertificate[] | undefined {
+function givenOf({ database }: TesseraObservation): UserCertificate[] | undefined {
   if (database.kind !== 'postgres' || database.authentication.kind !== 'certificate') return undefined;
   const { given } = database.authentication;
   return given && [given];

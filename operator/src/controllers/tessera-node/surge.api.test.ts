@@ -165,20 +165,23 @@ it('a single-replica Tessera has a second pod during its restart, across an oper
 it('a new key becomes the sender only after every pod has it, across an operator restart', async () => {
   const keys = async () => {
     const { status } = (await get(TESSERANODES, 'box'))!;
-    return { starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys, told: status!.publicKeys };
+    return {
+      starts: payloadAccess((await get(STATEFULSETS, 'box'))!.spec.template)!.keys,
+      published: status!.publicKeys,
+    };
   };
   const become = (expected: string[]) =>
     eventually(async () => {
-      const { starts, told } = await keys();
-      return `${starts}` === `${expected}` && `${told}` === `${expected}`;
+      const { starts, published } = await keys();
+      return `${starts}` === `${expected}` && `${published}` === `${expected}`;
     }, `the keys are ${expected}`);
   // The other Tessera has been waiting for its turn since the previous test.
   await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other Tessera restarts');
   await serves('other-0', 'two');
   await becomes('other', 'Serving');
   const [old] = (await keys()).starts as [string];
-  const asked = { 'quorum-operator.io/rotate-key': 'now' };
-  await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: asked } });
+  const rotation = { 'quorum-operator.io/rotate-key': 'now' };
+  await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: rotation } });
   const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key exists');
   const made = secretText(secret, 'publicKey')!;
   await become([old, made]);
@@ -228,11 +231,11 @@ it('a Tessera without a second pod and its node each wait while the other restar
   await observed('five', 'other');
   expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
   expect(await get(PODS, 'other-0')).toBeDefined();
-  expect(paired.managerAway(node)).toBeUndefined();
+  expect(paired.restartingTessera(node)).toBeUndefined();
 
   await setStatus(PODS, 'member-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
   await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the Tessera restarts', 30_000);
-  expect(paired.managerAway(node)).toBe('other');
+  expect(paired.restartingTessera(node)).toBe('other');
 });
 
 it('keeps updating a database certificate that the spec no longer uses, so that a CA rotation can finish', async () => {

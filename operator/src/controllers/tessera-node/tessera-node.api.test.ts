@@ -54,20 +54,20 @@ const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
-async function writesSeen(): Promise<string[]> {
+async function auditedWrites(): Promise<string[]> {
   return writes(await readAuditLog(apiServer().auditLog))
     .filter((entry) => entry.namespace?.startsWith(`${consortium}-`) || entry.name?.startsWith(consortium))
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
 }
 
-async function quiet(): Promise<void> {
+async function untilIdle(): Promise<void> {
   for (let last = -1, attempt = 0; attempt < 15; attempt++) {
-    const { length } = await writesSeen();
+    const { length } = await auditedWrites();
     if (length === last) return;
     last = length;
     await sleep(2000);
   }
-  throw new Error(`still writing after 30 s: ${(await writesSeen()).slice(-12).join('; ')}`);
+  throw new Error(`still writing after 30 s: ${(await auditedWrites()).slice(-12).join('; ')}`);
 }
 
 const startController = () =>
@@ -150,8 +150,8 @@ describe('a TesseraNode', () => {
   });
 
   it("starts rotating the nodes' CA on request, and the next pod trusts both CAs", async () => {
-    const authority = async () => (await get(SECRETS, 'box-nodes-ca'))!;
-    const old = secretText(await authority(), 'tls.crt')!;
+    const caSecret = async () => (await get(SECRETS, 'box-nodes-ca'))!;
+    const old = secretText(await caSecret(), 'tls.crt')!;
     const annotations = { [ROTATE_ANNOTATION]: 'one' };
     await client.patch(SECRETS, { namespace, name: 'box-nodes-ca' }, { metadata: { annotations } });
     const trusted = await eventually(async () => {
@@ -159,8 +159,8 @@ describe('a TesseraNode', () => {
       const all = certificatesOf(secretText(await get(SECRETS, name), 'nodes-ca.crt') ?? '');
       return all.length === 2 ? all : undefined;
     }, 'the next pod trusts two CAs');
-    expect(new Set(trusted)).toEqual(new Set([old, secretText(await authority(), 'next.crt')]));
-    expect(secretText(await authority(), 'tls.crt')).toBe(old);
+    expect(new Set(trusted)).toEqual(new Set([old, secretText(await caSecret(), 'next.crt')]));
+    expect(secretText(await caSecret(), 'tls.crt')).toBe(old);
     const { certificates } = await eventually(async () => {
       const status = (await get(TESSERANODES, 'box'))!.status as { conditions: Condition[]; certificates: object[] };
       const rotating = getCondition(status.conditions, 'CertificatesValid')?.reason === 'AuthorityRotating';
@@ -193,12 +193,12 @@ describe('a TesseraNode', () => {
   });
 
   it('causes no writes after an operator restart', async () => {
-    await quiet();
+    await untilIdle();
     await operator.stop();
-    const before = (await writesSeen()).length;
+    const before = (await auditedWrites()).length;
     operator = await startController();
     await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
-    await quiet();
-    expect((await writesSeen()).slice(before)).toEqual([]);
+    await untilIdle();
+    expect((await auditedWrites()).slice(before)).toEqual([]);
   });
 });

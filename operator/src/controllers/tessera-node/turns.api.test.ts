@@ -48,7 +48,7 @@ const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const cordon = (name: string, unschedulable = true) =>
   client.patch(NODES, { name: `${name}-${unique}` }, { spec: { unschedulable } });
-const says = (name: string, pattern: RegExp) =>
+const reports = (name: string, pattern: RegExp) =>
   eventually(async () => {
     const ready = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
     return pattern.test(`${ready?.reason}: ${ready?.message}`);
@@ -135,7 +135,7 @@ beforeAll(async () => {
     await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
     await observed(name, 'r1');
     await replacePod(name, ready());
-    await says(name, /^Serving/);
+    await reports(name, /^Serving/);
   }
 });
 
@@ -154,15 +154,15 @@ describe('Tessera evictions', () => {
     await client.delete(NODES, { name: `two-${unique}` });
     aheadSeconds += 21;
     await eventually(async () => (await evictable()) === 'two', 'the second pod may be evicted');
-    await says('one', /^Serving: .*cordoned/);
+    await reports('one', /^Serving: .*cordoned/);
   });
 
   it('a Pending replacement delays the next eviction for five minutes, across an operator restart', async () => {
     await replacePod('two', pending());
-    await says('two', /^PodUnschedulable/);
+    await reports('two', /^PodUnschedulable/);
     await operator.stop();
     operator = await start();
-    await says('one', new RegExp(`until the pod of TesseraNode ${namespace}/two is scheduled`));
+    await reports('one', new RegExp(`until the pod of TesseraNode ${namespace}/two is scheduled`));
     expect(await evictable()).toBeUndefined();
     aheadSeconds += 301;
     await eventually(async () => (await evictable()) === 'one', 'the next pod may be evicted');
@@ -189,7 +189,7 @@ describe('a new sidecar image', () => {
 
   it('is rolled out although an already failing Tessera fails with it', async () => {
     await setStatus(PODS, 'three-0', crashing());
-    await says('three', /^ContainerFailing/);
+    await reports('three', /^ContainerFailing/);
     await release('test.local/sidecar:2');
     await observed('three', 'r2');
     await stopped(['three']);
@@ -200,7 +200,10 @@ describe('a new sidecar image', () => {
 
   it('is held back when a healthy Tessera fails with it, and the waiting Tessera reports the remedy', async () => {
     await replacePod(first, crashing());
-    await says(other(), new RegExp(`^RolloutWaiting: .*${namespace}/${first} failed to start .*sidecar:2.*delete pod`));
+    await reports(
+      other(),
+      new RegExp(`^RolloutWaiting: .*${namespace}/${first} failed to start .*sidecar:2.*delete pod`),
+    );
     expect((await get(PODS, `${other()}-0`))!.metadata.deletionTimestamp).toBeUndefined();
   });
 

@@ -31,7 +31,7 @@ const login = { roleId: 'role', secretId: 'secret' };
 const storeFiles = { 'store.jks': 'bytes', password: 'changeit' };
 
 /** Runs one reconcile with these Secrets in the namespace, and stores the status for the next. */
-async function look(tessera: TesseraNode, secrets: Record<string, Record<string, string>> = { login }) {
+async function reconcile(tessera: TesseraNode, secrets: Record<string, Record<string, string>> = { login }) {
   const now = new Date('2026-03-01T12:00:00Z');
   const informers = { of: () => ({ get: () => undefined, list: () => [] }) };
   const client = {
@@ -45,9 +45,9 @@ async function look(tessera: TesseraNode, secrets: Record<string, Record<string,
 }
 
 /** Returns a reconciled TesseraNode with these vault keys. */
-async function having(...keys: object[]): Promise<TesseraNode> {
+async function withVaultKeys(...keys: object[]): Promise<TesseraNode> {
   const tessera = tesseraNode({ keys });
-  expect(await look(tessera)).toBeUndefined();
+  expect(await reconcile(tessera)).toBeUndefined();
   return tessera;
 }
 const edit = (tessera: TesseraNode, ...keys: object[]) => {
@@ -55,46 +55,46 @@ const edit = (tessera: TesseraNode, ...keys: object[]) => {
 };
 
 it('replacing a vault key is refused on every reconcile until the old key is listed or forgotten', async () => {
-  const tessera = await having(inVault('payloads', first));
+  const tessera = await withVaultKeys(inVault('payloads', first));
   edit(tessera, inVault('payloads', second));
   for (let time = 0; time < 3; time += 1) {
-    const finding = await look(tessera);
+    const finding = await reconcile(tessera);
     expect(finding).toMatchObject({ kind: 'stalled', reason: 'KeyRemoved', blocks: 'template' });
     expect(finding!.message).toContain(`forget-key: ${first} `);
     expect(tessera.status).toMatchObject({ publicKeys: [first], keys: [{ name: 'payloads', publicKey: first }] });
   }
   edit(tessera, inVault('payloads', second), inVault('before', first));
-  expect(await look(tessera)).toBeUndefined();
+  expect(await reconcile(tessera)).toBeUndefined();
   expect(tessera.status!.publicKeys).toEqual([second, first]);
 
   edit(tessera, inVault('payloads', third), inVault('before', first));
   // The entry's name refers to its new key, so it cannot forget the old one.
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: 'payloads' };
-  expect((await look(tessera))?.reason).toBe('KeyRemoved');
+  expect((await reconcile(tessera))?.reason).toBe('KeyRemoved');
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: `other, ${second}` };
-  expect(await look(tessera)).toBeUndefined();
+  expect(await reconcile(tessera)).toBeUndefined();
   expect(tessera.status!.publicKeys).toEqual([third, first]);
 });
 
 it('one key in two entries is refused until either entry is removed', async () => {
   for (const kept of ['payloads', 'again']) {
-    const tessera = await having(inVault('payloads', first), inVault('next', second));
+    const tessera = await withVaultKeys(inVault('payloads', first), inVault('next', second));
     edit(tessera, inVault('payloads', first), inVault('next', second), inVault('again', first));
-    const finding = await look(tessera);
+    const finding = await reconcile(tessera);
     expect(finding).toMatchObject({ kind: 'stalled', reason: 'KeyInvalid', blocks: 'template' });
     expect(finding!.message).toContain(first);
     expect(finding!.message).toMatch(/spec\.keys.* (payloads|next) .* again /);
     edit(tessera, inVault(kept, first), inVault('next', second));
-    expect(await look(tessera)).toBeUndefined();
+    expect(await reconcile(tessera)).toBeUndefined();
     expect(tessera.status!.publicKeys).toEqual([first, second]);
   }
 });
 
 it('a forgotten entry stays in the status but is not current', async () => {
-  const tessera = await having(inVault('payloads', second), inVault('before', first));
+  const tessera = await withVaultKeys(inVault('payloads', second), inVault('before', first));
   edit(tessera, inVault('payloads', second));
   tessera.metadata.annotations = { [FORGET_KEY_ANNOTATION]: 'before' };
-  expect(await look(tessera)).toBeUndefined();
+  expect(await reconcile(tessera)).toBeUndefined();
   expect(tessera.status!.keys).toMatchObject([
     { name: 'payloads', current: true },
     { name: 'before', current: false },
@@ -109,7 +109,7 @@ it('moving a rotated sealed key to a vault reports its earlier generations as re
     publicKeys: [third, second, first],
     keys: [sealed('payloads-g3', third, true), sealed('payloads-g2', second, false), sealed('payloads', first, false)],
   };
-  const finding = await look(tessera);
+  const finding = await reconcile(tessera);
   expect(finding?.reason).toBe('KeyRemoved');
   expect(finding!.message).toContain(`forget-key: ${second},${first} `);
   expect(tessera.status!.keys).toHaveLength(3);
@@ -121,10 +121,10 @@ it.each([
 ])('a vault %s that is missing or lacks its password is reported by name', async (_, name, stores) => {
   const tessera = tesseraNode({ keys: [inVault('payloads', first, stores)] });
   const secrets = { login, trusted: storeFiles };
-  const finding = await look(tessera, secrets);
+  const finding = await reconcile(tessera, secrets);
   expect(finding).toMatchObject({ kind: 'waiting', reason: 'VaultCredentialsNotFound', blocks: 'template' });
   expect(finding!.message).toMatch(new RegExp(`Secret ${name}.*spec\\.keys\\[0] \\(payloads\\)`));
-  const half = await look(tessera, { ...secrets, [name]: { 'store.jks': 'bytes' } });
+  const half = await reconcile(tessera, { ...secrets, [name]: { 'store.jks': 'bytes' } });
   expect(half?.message).toMatch(new RegExp(`Secret ${name}.*spec\\.keys\\[0] \\(payloads\\).*missing password`));
-  expect(await look(tessera, { ...secrets, [name]: storeFiles })).toBeUndefined();
+  expect(await reconcile(tessera, { ...secrets, [name]: storeFiles })).toBeUndefined();
 });

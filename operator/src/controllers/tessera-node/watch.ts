@@ -1,38 +1,37 @@
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import type { DoorClient, DoorTarget } from '../../domain/gateway-client/client.ts';
-import { DoorError } from '../../domain/gateway-client/errors.ts';
+import type { GatewayClient, GatewayTarget } from '../../domain/gateway-client/client.ts';
+import { GatewayError } from '../../domain/gateway-client/errors.ts';
 import { podIsReady } from '../../domain/workload/pod.ts';
-import type { CompanionReading, TesseraObservation } from './observation.ts';
+import type { TesseraObservation, TesseraSidecarReading } from './observation.ts';
 
 /** Maximum age of a cached Tessera sidecar response, in milliseconds. */
 const POLL_MS = { ready: 25_000, notReady: 3_000 } as const;
 /** Requeue delay for polling the sidecars of a Ready TesseraNode. */
-export const ASK_AGAIN_SECONDS = 30;
+export const SIDECAR_POLL_SECONDS = 30;
 
 /** Caches each Tessera sidecar's status, and queries it again when the cached one is too old. */
-export class CompanionWatch {
-  readonly #doors: Pick<DoorClient, 'managerStatus'>;
+export class TesseraSidecarWatch {
+  readonly #gateways: Pick<GatewayClient, 'tesseraStatus'>;
   readonly #now: () => Date;
-  readonly #readings = new Map<string, CompanionReading>();
+  readonly #readings = new Map<string, TesseraSidecarReading>();
 
-  constructor(doors: Pick<DoorClient, 'managerStatus'>, now: () => Date) {
-    this.#doors = doors;
+  constructor(gateways: Pick<GatewayClient, 'tesseraStatus'>, now: () => Date) {
+    this.#gateways = gateways;
     this.#now = now;
   }
 
   /** Returns each pod's sidecar status. Undefined for a pod that has no IP address yet or is terminating. */
-  async read({ tessera, pods, authorities }: TesseraObservation): Promise<(CompanionReading | undefined)[]> {
+  async read({ tessera, pods, caBundles }: TesseraObservation): Promise<(TesseraSidecarReading | undefined)[]> {
     const { name, namespace } = tessera.metadata;
     return Promise.all(
       pods.map((pod) => {
         const address = pod.status?.podIP;
-        if (typeof address !== 'string' || pod.metadata.deletionTimestamp || !authorities.organization)
-          return undefined;
+        if (typeof address !== 'string' || pod.metadata.deletionTimestamp || !caBundles.organization) return undefined;
         return this.#reading(pod, {
           address,
           servername: `${name}.${namespace}.svc`,
-          caBundle: authorities.organization,
+          caBundle: caBundles.organization,
         });
       }),
     );
@@ -44,23 +43,23 @@ export class CompanionWatch {
     for (const key of this.#readings.keys()) if (key.startsWith(`${of} `) && !uids.has(key)) this.#readings.delete(key);
   }
 
-  async #reading(pod: Pod, target: DoorTarget): Promise<CompanionReading> {
+  async #reading(pod: Pod, target: GatewayTarget): Promise<TesseraSidecarReading> {
     const { namespace, name, uid } = pod.metadata;
     const key = `${namespace}/${name.replace(/-[0-9]+$/, '')} ${uid}`;
     const known = this.#readings.get(key);
     const maxAge = podIsReady(pod) && known?.status ? POLL_MS.ready : POLL_MS.notReady;
     if (known && this.#now().getTime() - known.at.getTime() < maxAge) return known;
-    const reading = await this.#ask(target);
+    const reading = await this.#query(target);
     this.#readings.set(key, reading);
     return reading;
   }
 
-  async #ask(target: DoorTarget): Promise<CompanionReading> {
+  async #query(target: GatewayTarget): Promise<TesseraSidecarReading> {
     try {
-      const status: TesseraStatus = await this.#doors.managerStatus(target);
+      const status: TesseraStatus = await this.#gateways.tesseraStatus(target);
       return { at: this.#now(), status };
     } catch (error) {
-      if (!(error instanceof DoorError)) throw error;
+      if (!(error instanceof GatewayError)) throw error;
       return { at: this.#now(), error: error.message };
     }
   }

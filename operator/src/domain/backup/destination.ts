@@ -25,9 +25,9 @@ export const backupPaths = {
   scratch: '/run/backup/scratch',
   destination: '/run/backup/destination',
   credentials: '/run/backup/credentials',
-  authority: '/run/backup/authority',
+  ca: '/run/backup/authority',
   chain: '/run/backup/chain',
-  trial: '/run/backup/trial',
+  restoreTest: '/run/backup/trial',
 } as const;
 
 /** The kubelet replaces the token before it expires. */
@@ -66,7 +66,7 @@ export function destinationOf(backup: QuorumBackup): {
     : secretVolume('credentials', credentialsSecretRef!.name, backupPaths.credentials);
   const ca: PlannedVolume | undefined = caBundle && {
     name: 'authority',
-    mountPath: backupPaths.authority,
+    mountPath: backupPaths.ca,
     source: { configMap: { name: caBundle.configMapName } },
     proof: true,
     readOnly: true,
@@ -80,7 +80,7 @@ export function destinationOf(backup: QuorumBackup): {
       region,
       ...(addressing === 'VirtualHosted' ? { virtualHosted: true } : {}),
       ...(role ? { webIdentity: role } : { credentialsDirectory: backupPaths.credentials }),
-      ...(caBundle ? { caFile: `${backupPaths.authority}/${caBundle.key}` } : {}),
+      ...(caBundle ? { caFile: `${backupPaths.ca}/${caBundle.key}` } : {}),
     },
     volumes: [{ ...credentials, proof: true }, ...(ca ? [ca] : [])],
     egress: egressTo([endpoint, ...(role ? [role.stsEndpoint] : [])]),

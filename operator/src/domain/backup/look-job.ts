@@ -10,35 +10,35 @@ import { backupLabels, backupSelector, frameOf } from './frame.ts';
 import { knownBackups } from './retention.ts';
 
 /** Component label of destination check Jobs. It differs from that of backup Jobs, which are selected by component. */
-export const LOOK_COMPONENT = 'backup-look';
+export const DESTINATION_CHECK_COMPONENT = 'backup-look';
 /** Job annotation that records what the check was created for. A different value triggers a new check. */
-export const LOOK_FOR_ANNOTATION = `${GROUP}/look-for`;
+export const CHECK_FOR_ANNOTATION = `${GROUP}/look-for`;
 /** Job annotation with the name of the last backup before the check. */
-export const LOOK_AFTER_ANNOTATION = `${GROUP}/look-after`;
+export const CHECK_AFTER_ANNOTATION = `${GROUP}/look-after`;
 
 /** Allows time to move a volume from another Kubernetes node. */
 const DEADLINE_SECONDS = 240;
 
-function lookLabels(backup: QuorumBackup): Record<string, string> {
-  return { ...backupLabels(frameOf(backup)), [labels.component]: LOOK_COMPONENT };
+function checkLabels(backup: QuorumBackup): Record<string, string> {
+  return { ...backupLabels(frameOf(backup)), [labels.component]: DESTINATION_CHECK_COMPONENT };
 }
 
 /**
  * Builds NetworkPolicy `<backup>-look`, which lets a check pod reach only the destination. Undefined for a volume,
  * which needs no network.
  */
-export function lookNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefined {
+export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefined {
   const { egress } = destinationOf(backup);
   if (egress.length === 0) return undefined;
   const { name, namespace, owner } = frameOf(backup);
-  const selector = { [labels.instance]: name, [labels.component]: LOOK_COMPONENT };
+  const selector = { [labels.instance]: name, [labels.component]: DESTINATION_CHECK_COMPONENT };
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
       name: `${name}-look`,
       namespace,
-      labels: lookLabels(backup),
+      labels: checkLabels(backup),
       owner,
     },
     { spec: policySpec(selector, [], egress) },
@@ -49,11 +49,11 @@ export function lookNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefin
  * Builds the Job that checks the destination and reports the result in its termination message. It mounts only the
  * destination, read-only, or the bucket's credentials.
  */
-export function lookJob(backup: QuorumBackup, name: string, image: string, lookFor: string): Job {
+export function destinationCheckJob(backup: QuorumBackup, name: string, image: string, checkFor: string): Job {
   const { namespace, owner } = frameOf(backup);
   const { config, volumes, serviceAccountName } = destinationOf(backup);
-  const own = lookLabels(backup);
-  const beside: PodAffinityTerm = {
+  const own = checkLabels(backup);
+  const withBackupPod: PodAffinityTerm = {
     labelSelector: { matchLabels: backupSelector(backup.metadata) },
     topologyKey: 'kubernetes.io/hostname',
   };
@@ -65,8 +65,8 @@ export function lookJob(backup: QuorumBackup, name: string, image: string, lookF
       namespace,
       labels: own,
       annotations: {
-        [LOOK_FOR_ANNOTATION]: lookFor,
-        [LOOK_AFTER_ANNOTATION]: backup.status?.lastBackup?.name ?? '',
+        [CHECK_FOR_ANNOTATION]: checkFor,
+        [CHECK_AFTER_ANNOTATION]: backup.status?.lastBackup?.name ?? '',
       },
       owner,
     },
@@ -85,7 +85,7 @@ export function lookJob(backup: QuorumBackup, name: string, image: string, lookF
             // Prefer the Kubernetes node of a running backup, because most volumes attach to one node at a time.
             affinity: {
               podAffinity: {
-                preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: beside }],
+                preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: withBackupPod }],
               },
             },
             containers: [

@@ -6,7 +6,7 @@ import { backupMetrics } from '../../controllers/backup/metrics.ts';
 import type { BackupObservation, JobReading } from '../../controllers/backup/observation.ts';
 import { planOf } from '../../controllers/backup/plan.ts';
 import { recorded, status } from '../../controllers/backup/status.ts';
-import { lookJob } from './look-job.ts';
+import { destinationCheckJob } from './look-job.ts';
 import { retentionEvent } from './retention.ts';
 
 const now = new Date('2026-03-10T12:00:00Z');
@@ -88,7 +88,7 @@ describe('a good backup whose retention failed', () => {
 
   it('is passed by name to later Jobs, whose credentials may not list the bucket', () => {
     expect(planOf(observed(failed()), 'b2', now.toISOString()).config.known).toEqual(['b1']);
-    const { env } = lookJob(failed(), 'look', 'image', '').spec.template.spec.containers[0]!;
+    const { env } = destinationCheckJob(failed(), 'look', 'image', '').spec.template.spec.containers[0]!;
     expect(env).toContainEqual({ name: 'BACKUP_KNOWN', value: 'b1' });
   });
 });

@@ -21,7 +21,7 @@ export const LAST_BLOCK = `0x${ascii('LastBlock')}`;
 export const NUMBER_PREFIX = `0x${ascii('H')}`;
 
 /** Shell function that appends a line to the report. */
-export const SAY = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
+export const REPORT_LINE_FUNCTION = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
 
 /** A termination message holds 4096 bytes. The other lines of a report take less than 300. */
 const MAX_CONFIG_BYTES = 3700;
@@ -56,7 +56,7 @@ if [ "\${#short}" -le ${MAX_CONFIG_BYTES} ]; then say "config.gz=$short"; fi`;
  */
 export const ADOPTION_SCRIPT = `
 set -u
-${SAY}
+${REPORT_LINE_FUNCTION}
 read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
 text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
 # A corrected genesis replaces the ConfigMap under the same name, so the mounted file may not be the one that this Job is for.

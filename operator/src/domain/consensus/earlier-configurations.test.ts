@@ -2,7 +2,7 @@ import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, it } from 'vitest';
 import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
-import { doorPlanOf } from '../../controllers/quorum-node/plan.ts';
+import { gatewayPlanOf } from '../../controllers/quorum-node/plan.ts';
 import { earlierConfigurations } from './earlier-configurations.ts';
 
 const configMaps = ['demo-genesis', 'demo-members', 'demo-genesis-b', 'demo-genesis-a'].map(
@@ -27,6 +27,6 @@ it.each([
 it('only a signing gateway gets the earlier configurations', () => {
   const earlier = { earlierConfigurations: ['sha/hash'] };
   const node = quorumNode({ signerRef: { name: 'alpha-signer' } });
-  expect(doorPlanOf(observe({ ...earlier, node, signer: hsmSigner() })).chain.earlier).toEqual(['sha/hash']);
-  expect(doorPlanOf(observe(earlier)).chain).not.toHaveProperty('earlier');
+  expect(gatewayPlanOf(observe({ ...earlier, node, signer: hsmSigner() })).chain.earlier).toEqual(['sha/hash']);
+  expect(gatewayPlanOf(observe(earlier)).chain).not.toHaveProperty('earlier');
 });

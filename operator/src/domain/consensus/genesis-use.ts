@@ -8,7 +8,7 @@ export function isProvisional({ spec, status }: Pick<Consortium, 'spec' | 'statu
 }
 
 /** Whether a node may start for the first time on the cached genesis.json with this SHA-256. */
-export function confirms(consortium: Pick<Consortium, 'spec' | 'status'>, sha256: string): boolean {
+export function isGenesisConfirmed(consortium: Pick<Consortium, 'spec' | 'status'>, sha256: string): boolean {
   if (!consortium.spec.genesis.import) return true;
   const { chainConfiguration, genesis } = consortium.status ?? {};
   return !isProvisional(consortium) && sha256 === (chainConfiguration ?? genesis)?.sha256;

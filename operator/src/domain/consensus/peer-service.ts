@@ -4,7 +4,7 @@ import { childLabels, selectorLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 
 /** Identifies the node of a peer Service. */
-export interface PeerServiceOf {
+export interface PeerServiceNode {
   readonly node: string;
   readonly namespace: string;
   readonly consortium: string;
@@ -19,7 +19,7 @@ export interface PeerServiceOf {
  * every node. It depends only on these four names, so both write the same manifest. It has no owner, so the address
  * survives the node's deletion. Unready addresses are published, because a validator needs peers to become ready.
  */
-export function peerService(of: PeerServiceOf): Service {
+export function peerService(of: PeerServiceNode): Service {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,4 +1,4 @@
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { expect, test } from 'vitest';
 import { consortium, now, observe } from '../../../test/consortium/testing.ts';
 import { decide } from '../../controllers/consortium/decide.ts';
@@ -43,9 +43,9 @@ test('the next check is due when the condition would change', () => {
 });
 
 test('the status has the condition only while the spec has attestations', async () => {
-  const { certificatePem: caPem } = await createAuthority({ commonName: 'demo', now, days: 3650 });
-  const { operatorAuthority } = observe();
-  const change: Partial<Observation> = { operatorAuthority: { ...operatorAuthority, caPem }, organizations: [] };
+  const { certificatePem: caPem } = await createCa({ commonName: 'demo', now, days: 3650 });
+  const { operatorCa } = observe();
+  const change: Partial<Observation> = { operatorCa: { ...operatorCa, caPem }, organizations: [] };
   const observed = observe(attested('2026-03-05'), change);
   const status = statusOf(observed, decide(observed));
   const find = ({ conditions }: typeof status) => conditions?.find(({ type }) => type === 'AttestationsCurrent');

@@ -6,7 +6,7 @@ import { reasons } from '../reasons/consortium.ts';
 const WARNING_MS = 30 * 86_400_000;
 const DAY_MS = 86_400_000;
 /** Maximum number of attestations named in a message. */
-const NAMED = 4;
+const MAX_NAMED = 4;
 
 export const ATTESTATIONS = 'AttestationsCurrent';
 
@@ -68,9 +68,9 @@ export function attestationsDue({ spec }: Consortium, now: Date): Date | undefin
 }
 
 function list(ends: readonly AttestationEnd[]): string {
-  const named = ends.slice(0, NAMED).map(({ control, subject, end }) => {
+  const named = ends.slice(0, MAX_NAMED).map(({ control, subject, end }) => {
     const lastDay = new Date(end.getTime() - DAY_MS).toISOString().slice(0, 10);
     return `${control}${subject === '' ? '' : ` of ${subject}`} (last day ${lastDay})`;
   });
-  return `${named.join(', ')}${ends.length > NAMED ? ` and ${ends.length - NAMED} more` : ''}`;
+  return `${named.join(', ')}${ends.length > MAX_NAMED ? ` and ${ends.length - MAX_NAMED} more` : ''}`;
 }

@@ -156,11 +156,13 @@ describe('a separate Tessera namespace', () => {
   const others = [{ name: 'charlie' }, { name: 'delta' }];
   const segmented = { name: 'alpha', transactionManagers: 'Namespace' };
   const claims = (of: ReturnType<typeof consortium>, all: ReturnType<typeof consortium>[] = [], found = new Map()) =>
-    decideClaims(of, all, found).filter(({ segment }) => segment);
+    decideClaims(of, all, found).filter(({ isTesseraNamespace }) => isTesseraNamespace);
 
   it("is claimed on request, after the organizations' namespaces", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
-    expect(decideClaims(of, [of], new Map()).map(({ namespace: name, segment }) => [name, segment])).toEqual([
+    expect(
+      decideClaims(of, [of], new Map()).map(({ namespace: name, isTesseraNamespace }) => [name, isTesseraNamespace]),
+    ).toEqual([
       ['demo-alpha', false],
       ['demo-bravo', false],
       ['demo-charlie', false],

@@ -10,7 +10,7 @@ export interface Claim {
   readonly organization: Organization;
   readonly namespace: string;
   /** Whether this is the organization's separate Tessera namespace. */
-  readonly segment: boolean;
+  readonly isTesseraNamespace: boolean;
   /**
    * `create`: the namespace does not exist. `ours`: it belongs to this organization. `blocked`: it must not be used,
    * see `finding`.
@@ -54,12 +54,14 @@ export function decideClaims(
   });
   // A Tessera namespace depends on the CA in the organization's own namespace.
   const blocked = new Set(
-    decided.flatMap(({ organization, segment, state }) => (!segment && state === 'blocked' ? organization.name : [])),
+    decided.flatMap(({ organization, isTesseraNamespace, state }) =>
+      !isTesseraNamespace && state === 'blocked' ? organization.name : [],
+    ),
   );
   return decided.map((claim) => (blocked.has(claim.organization.name) ? { ...claim, state: 'blocked' } : claim));
 }
 
-type Named = Pick<Claim, 'organization' | 'namespace' | 'segment'>;
+type Named = Pick<Claim, 'organization' | 'namespace' | 'isTesseraNamespace'>;
 
 /** Lists the Consortium's hosted namespaces: the organizations' first, then the separate Tessera namespaces. */
 export function namespacesOf(consortium: Consortium): Named[] {
@@ -67,11 +69,11 @@ export function namespacesOf(consortium: Consortium): Named[] {
   const own = hosted.map((organization) => ({
     organization,
     namespace: organizationNamespace(consortium, organization),
-    segment: false,
+    isTesseraNamespace: false,
   }));
   const segments = own
     .filter(({ organization }) => organization.transactionManagers === 'Namespace')
-    .map((claim) => ({ ...claim, namespace: segmentNamespace(claim.namespace), segment: true }));
+    .map((claim) => ({ ...claim, namespace: segmentNamespace(claim.namespace), isTesseraNamespace: true }));
   return [...own, ...segments];
 }
 
@@ -81,10 +83,10 @@ function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefin
       candidate.namespace === claim.namespace &&
       candidate.organization.name !== claim.organization.name &&
       // Another organization's Tessera namespace never blocks an organization's own namespace.
-      (claim.segment || !candidate.segment),
+      (claim.isTesseraNamespace || !candidate.isTesseraNamespace),
   );
   if (!other) return undefined;
-  if (claim.segment) {
+  if (claim.isTesseraNamespace) {
     return stalled(
       'namespaces',
       reasons.NamespaceConflict,
@@ -110,12 +112,12 @@ function claimedByAnother(
   for (const other of others) {
     if (other.metadata.name === consortium.metadata.name) continue;
     if (other.metadata.name !== holder && !isOlder(other, consortium)) continue;
-    const rival = namespacesOf(other).find(({ namespace }) => namespace === claim.namespace)?.organization;
-    if (!rival) continue;
+    const owner = namespacesOf(other).find(({ namespace }) => namespace === claim.namespace)?.organization;
+    if (!owner) continue;
     return stalled(
       'namespaces',
       reasons.NamespaceConflict,
-      `Namespace ${claim.namespace} of organization ${claim.organization.name} already belongs to organization ${rival.name} of Consortium ${other.metadata.name}. Choose a different one in spec.organizations[].namespace.`,
+      `Namespace ${claim.namespace} of organization ${claim.organization.name} already belongs to organization ${owner.name} of Consortium ${other.metadata.name}. Choose a different one in spec.organizations[].namespace.`,
     );
   }
   return undefined;

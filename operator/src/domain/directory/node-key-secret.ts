@@ -5,13 +5,13 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../pki/secrets.ts';
 import { childLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
-import type { Place } from '../workload/organization-labels.ts';
+import type { OrganizationScope } from '../workload/organization-labels.ts';
 
 /**
  * Builds Secret `<node>-nodekey`, the node's identity. It cannot be regenerated, so it is created once, never
  * overwritten and has no owner.
  */
-export function nodeKeySecret(place: Place & { readonly node: string }, key: NodeKey): Secret {
+export function nodeKeySecret(place: OrganizationScope & { readonly node: string }, key: NodeKey): Secret {
   const { node, namespace, consortium, organization } = place;
   return manifest(
     {

@@ -2,32 +2,27 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { OPERATOR_URI } from '@quorum-operator/common/base/names.ts';
-import {
-  type Authority,
-  createAuthority,
-  type IssuedCertificate,
-  issueCertificate,
-} from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DoorClient, type DoorTarget } from './client.ts';
+import { GatewayClient, type GatewayTarget } from './client.ts';
 import { operatorCredentials } from './credentials.ts';
 
 const now = new Date();
 const servername = 'alpha-validator.demo-alpha.svc';
-let organization: Authority;
-let other: Authority;
-let operator: Authority;
+let organization: Ca;
+let other: Ca;
+let operator: Ca;
 let server: Server;
-let target: DoorTarget;
+let target: GatewayTarget;
 let credentials: IssuedCertificate;
 /** Requests received, in order, with the client certificate's serial number and the socket's remote port. */
-const seen: { serial: string; socket: number | undefined; body: string; url: string | undefined }[] = [];
+const requests: { serial: string; socket: number | undefined; body: string; url: string | undefined }[] = [];
 
-const authority = (commonName: string) => createAuthority({ commonName, now, days: 1 });
-const leaf = (by: Authority, uris: string[], dnsNames: string[] = []) =>
-  issueCertificate({ authority: by, now, days: 1, commonName: 'x', uris, dnsNames, usages: ['server', 'client'] });
+const newCa = (commonName: string) => createCa({ commonName, now, days: 1 });
+const leaf = (by: Ca, uris: string[], dnsNames: string[] = []) =>
+  issueCertificate({ ca: by, now, days: 1, commonName: 'x', uris, dnsNames, usages: ['server', 'client'] });
 const client = (use: () => IssuedCertificate | undefined, timeoutMs = 30_000) =>
-  new DoorClient({
+  new GatewayClient({
     timeoutMs,
     credentials: () => {
       const pair = use();
@@ -36,7 +31,7 @@ const client = (use: () => IssuedCertificate | undefined, timeoutMs = 30_000) =>
   });
 
 beforeAll(async () => {
-  [organization, other, operator] = await Promise.all([authority('alpha'), authority('bravo'), authority('operator')]);
+  [organization, other, operator] = await Promise.all([newCa('alpha'), newCa('bravo'), newCa('operator')]);
   credentials = await leaf(operator, [OPERATOR_URI]);
   const own = await leaf(organization, [], [servername]);
   server = createServer(
@@ -51,7 +46,7 @@ beforeAll(async () => {
       let body = '';
       for await (const chunk of request) body += chunk;
       const serial = (request.socket as TLSSocket).getPeerCertificate().serialNumber;
-      seen.push({ serial, socket: request.socket.remotePort, body, url: request.url });
+      requests.push({ serial, socket: request.socket.remotePort, body, url: request.url });
       if (request.url === '/status') return response.end('{"reachable":true,"blockNumber":7}');
       if (request.url === '/metrics') return response.end('chain_head_block 7\n');
       if (request.url === '/evidence') return response.writeHead(403).end();
@@ -74,13 +69,13 @@ afterAll(() => {
 
 describe('the ops port client', () => {
   it('reads status, metrics and RPC results, and reuses connections', async () => {
-    const doors = client(() => credentials);
-    expect(await doors.status(target)).toEqual({ reachable: true, blockNumber: 7 });
-    expect(await doors.metrics(target)).toBe('chain_head_block 7\n');
-    expect(await doors.consensus(target, 'net_peerCount')).toBe('0x3');
-    for (let call = 0; call < 5; call++) await doors.status(target);
-    expect(new Set(seen.map(({ socket }) => socket)).size).toBeLessThan(4);
-    await doors.close();
+    const gateways = client(() => credentials);
+    expect(await gateways.status(target)).toEqual({ reachable: true, blockNumber: 7 });
+    expect(await gateways.metrics(target)).toBe('chain_head_block 7\n');
+    expect(await gateways.consensus(target, 'net_peerCount')).toBe('0x3');
+    for (let call = 0; call < 5; call++) await gateways.status(target);
+    expect(new Set(requests.map(({ socket }) => socket)).size).toBeLessThan(4);
+    await gateways.close();
   });
 
   it.each([
@@ -88,16 +83,16 @@ describe('the ops port client', () => {
     ['belongs to another organization', () => ({ caBundle: other.certificatePem }), 'unreachable'],
     ['is not listening', () => ({ port: 1 }), 'unreachable'],
   ])('reports as unreachable a gateway that %s', async (_, change, kind) => {
-    const doors = client(() => credentials);
-    await expect(doors.status({ ...target, ...change() })).rejects.toMatchObject({ name: 'DoorError', kind });
-    await doors.close();
+    const gateways = client(() => credentials);
+    await expect(gateways.status({ ...target, ...change() })).rejects.toMatchObject({ name: 'DoorError', kind });
+    await gateways.close();
   });
 
   it('reports a refused client certificate as unreachable', async () => {
-    const stranger = await leaf(other, [OPERATOR_URI]);
-    const doors = client(() => stranger);
-    await expect(doors.status(target)).rejects.toMatchObject({ kind: 'unreachable' });
-    await doors.close();
+    const foreign = await leaf(other, [OPERATOR_URI]);
+    const gateways = client(() => foreign);
+    await expect(gateways.status(target)).rejects.toMatchObject({ kind: 'unreachable' });
+    await gateways.close();
   });
 
   it('reports a missing client certificate', async () => {
@@ -105,30 +100,38 @@ describe('the ops port client', () => {
   });
 
   it.each([
-    ['a status other than 2xx', (doors: DoorClient) => doors.evidence(target), 'refused'],
-    ['a JSON-RPC error', (doors: DoorClient) => doors.consensus(target, 'istanbul_propose', ['0x1', true]), 'rpc'],
-    ['a response that is not JSON', (doors: DoorClient) => doors.consensus(target, 'istanbul_candidates'), 'answer'],
+    ['a status other than 2xx', (gateways: GatewayClient) => gateways.evidence(target), 'refused'],
+    [
+      'a JSON-RPC error',
+      (gateways: GatewayClient) => gateways.consensus(target, 'istanbul_propose', ['0x1', true]),
+      'rpc',
+    ],
+    [
+      'a response that is not JSON',
+      (gateways: GatewayClient) => gateways.consensus(target, 'istanbul_candidates'),
+      'answer',
+    ],
   ])('has a distinct error kind for %s', async (_, call, kind) => {
-    const doors = client(() => credentials);
-    await expect(call(doors)).rejects.toMatchObject({ kind });
-    await doors.close();
+    const gateways = client(() => credentials);
+    await expect(call(gateways)).rejects.toMatchObject({ kind });
+    await gateways.close();
   });
 
   it('times out without a response', async () => {
-    const doors = client(() => credentials, 300);
-    await expect(doors.consensus(target, 'admin_peers')).rejects.toMatchObject({ kind: 'unreachable' });
-    await doors.close();
+    const gateways = client(() => credentials, 300);
+    await expect(gateways.consensus(target, 'admin_peers')).rejects.toMatchObject({ kind: 'unreachable' });
+    await gateways.close();
   });
 
   it('uses a renewed certificate with the next call', async () => {
     let current = credentials;
-    const doors = client(() => current);
-    await doors.status(target);
+    const gateways = client(() => current);
+    await gateways.status(target);
     current = await leaf(operator, [OPERATOR_URI]);
-    await doors.status(target);
-    const [before, after] = seen.slice(-2);
+    await gateways.status(target);
+    const [before, after] = requests.slice(-2);
     expect(after!.serial).not.toBe(before!.serial);
-    await doors.close();
+    await gateways.close();
   });
 });
 

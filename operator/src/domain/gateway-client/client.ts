@@ -6,13 +6,13 @@ import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-fi
 import type { ConsensusMethod, ConsensusResponse, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import { Agent, request } from 'undici';
-import { DoorError } from './errors.ts';
+import { GatewayError } from './errors.ts';
 
 /** Timeout for evidence requests. The gateway's self-tests take seconds on a busy host. */
 const EVIDENCE_MS = 15_000;
 
 /** A gateway's address and the identity that it must prove. */
-export interface DoorTarget {
+export interface GatewayTarget {
   /** The pod's IP address. A Service would hide pods that are not ready. */
   readonly address: string;
   /** Name that the certificate must contain: `<node>.<namespace>.svc`. */
@@ -29,13 +29,13 @@ export interface ClientCredentials {
   readonly key: string;
 }
 
-export interface DoorClientOptions {
+export interface GatewayClientOptions {
   /** Called before each request, so it should cache. New credentials apply from the next request. */
   readonly credentials: () => Promise<ClientCredentials | undefined> | ClientCredentials | undefined;
   /** Timeout to connect, and again to receive the response. Default 3000. */
   readonly timeoutMs?: number;
   /** Maximum response size. Default 4 MiB. */
-  readonly maxAnswerBytes?: number;
+  readonly maxResponseBytes?: number;
 }
 
 /** Connection pool for one organization's CA bundle and the operator's certificate. Replaced when either changes. */
@@ -45,45 +45,45 @@ interface Pool {
 }
 
 /** Mutual TLS client for the ops port of gateways and Tessera sidecars. */
-export class DoorClient {
-  readonly #options: DoorClientOptions;
+export class GatewayClient {
+  readonly #options: GatewayClientOptions;
   readonly #pools = new Map<string, Pool>();
   readonly #timeoutMs: number;
-  readonly #maxAnswerBytes: number;
+  readonly #maxResponseBytes: number;
 
-  constructor(options: DoorClientOptions) {
+  constructor(options: GatewayClientOptions) {
     this.#options = options;
     this.#timeoutMs = options.timeoutMs ?? 3000;
-    this.#maxAnswerBytes = options.maxAnswerBytes ?? 4 * 1024 * 1024;
+    this.#maxResponseBytes = options.maxResponseBytes ?? 4 * 1024 * 1024;
   }
 
   /** Reads the node's status. @throws GatewayError */
-  async status(target: DoorTarget): Promise<NodeStatus> {
+  async status(target: GatewayTarget): Promise<NodeStatus> {
     return this.#json<NodeStatus>(target, 'GET', '/status');
   }
 
   /** Reads which issuers the gateway has loaded, and which still lack keys. @throws GatewayError */
-  async issuers(target: DoorTarget): Promise<IssuersStatus> {
+  async issuers(target: GatewayTarget): Promise<IssuersStatus> {
     return this.#json<IssuersStatus>(target, 'GET', '/issuers');
   }
 
   /** Reads Tessera's status from the Tessera sidecar. @throws GatewayError */
-  async managerStatus(target: DoorTarget): Promise<TesseraStatus> {
+  async tesseraStatus(target: GatewayTarget): Promise<TesseraStatus> {
     return this.#json<TesseraStatus>(target, 'GET', '/status');
   }
 
   /** Reads the sidecar's checklist evidence, such as the pod's processes. @throws GatewayError */
-  async evidence(target: DoorTarget): Promise<Evidence> {
+  async evidence(target: GatewayTarget): Promise<Evidence> {
     return this.#json<Evidence>(target, 'GET', '/evidence', undefined, EVIDENCE_MS);
   }
 
   /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. @throws GatewayError */
-  async reach(target: DoorTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
+  async reach(target: GatewayTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
     return this.#json<readonly ReachEvidence[]>(target, 'POST', '/reach', { targets }, EVIDENCE_MS);
   }
 
   /** Reads metrics in Prometheus text format. @throws GatewayError */
-  async metrics(target: DoorTarget): Promise<string> {
+  async metrics(target: GatewayTarget): Promise<string> {
     return this.#call(target, 'GET', '/metrics');
   }
 
@@ -92,15 +92,15 @@ export class DoorClient {
    * @returns the JSON-RPC result
    * @throws GatewayError, of kind `rpc` if the node returned an error
    */
-  async consensus(target: DoorTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
-    const answer = await this.#json<ConsensusResponse>(target, 'POST', '/consensus', { method, params });
-    if ('error' in answer) {
-      throw new DoorError(
+  async consensus(target: GatewayTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
+    const response = await this.#json<ConsensusResponse>(target, 'POST', '/consensus', { method, params });
+    if ('error' in response) {
+      throw new GatewayError(
         'rpc',
-        `${target.servername} answered ${method} with error ${answer.error.code}: ${answer.error.message}`,
+        `${target.servername} answered ${method} with error ${response.error.code}: ${response.error.message}`,
       );
     }
-    return answer.result;
+    return response.result;
   }
 
   /** Closes all connections. */
@@ -111,60 +111,63 @@ export class DoorClient {
   }
 
   async #json<T>(
-    target: DoorTarget,
+    target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,
     body?: unknown,
-    patienceMs?: number,
+    deadlineMs?: number,
   ): Promise<T> {
-    const text = await this.#call(target, method, path, body, patienceMs);
+    const text = await this.#call(target, method, path, body, deadlineMs);
     try {
       return JSON.parse(text) as T;
     } catch (error) {
-      throw new DoorError('answer', `${target.servername}${path} did not return JSON`, { cause: error });
+      throw new GatewayError('answer', `${target.servername}${path} did not return JSON`, { cause: error });
     }
   }
 
   async #call(
-    target: DoorTarget,
+    target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,
     body?: unknown,
-    patienceMs = 2 * this.#timeoutMs,
+    deadlineMs = 2 * this.#timeoutMs,
   ): Promise<string> {
     const host = isIPv6(target.address) ? `[${target.address}]` : target.address;
     const port = target.port ?? ports.ops;
     const dispatcher = await this.#agentOf(target);
-    let answer: Awaited<ReturnType<typeof request>>;
+    let response: Awaited<ReturnType<typeof request>>;
     let text: string;
     try {
-      answer = await request(`https://${host}:${port}${path}`, {
+      response = await request(`https://${host}:${port}${path}`, {
         method,
         dispatcher,
         // undici uses this header as the TLS server name and for certificate verification.
         headers: { host: target.servername, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-        headersTimeout: Math.max(this.#timeoutMs, patienceMs / 2),
-        signal: AbortSignal.timeout(patienceMs),
+        headersTimeout: Math.max(this.#timeoutMs, deadlineMs / 2),
+        signal: AbortSignal.timeout(deadlineMs),
       });
-      text = await answer.body.text();
+      text = await response.body.text();
     } catch (error) {
-      throw new DoorError(
+      throw new GatewayError(
         'unreachable',
         `${target.servername} (${host}:${port}) cannot be reached: ${reasonOf(error)}`,
         { cause: error },
       );
     }
-    if (answer.statusCode < 200 || answer.statusCode > 299) {
-      throw new DoorError('refused', `${target.servername} refused ${method} ${path} with status ${answer.statusCode}`);
+    if (response.statusCode < 200 || response.statusCode > 299) {
+      throw new GatewayError(
+        'refused',
+        `${target.servername} refused ${method} ${path} with status ${response.statusCode}`,
+      );
     }
     return text;
   }
 
-  async #agentOf(target: DoorTarget): Promise<Agent> {
+  async #agentOf(target: GatewayTarget): Promise<Agent> {
     const credentials = await this.#options.credentials();
     if (!credentials) {
-      throw new DoorError(
+      throw new GatewayError(
         'credentials',
         "the operator's client certificate does not exist yet (the Consortium controller creates it)",
       );
@@ -179,7 +182,7 @@ export class DoorClient {
       keepAliveTimeout: 40_000,
       headersTimeout: this.#timeoutMs,
       bodyTimeout: this.#timeoutMs,
-      maxResponseSize: this.#maxAnswerBytes,
+      maxResponseSize: this.#maxResponseBytes,
       connect: {
         ca: target.caBundle,
         cert: credentials.certificate,

@@ -4,7 +4,7 @@ import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ClientCredentials } from './client.ts';
 
 /** Cache lifetime of the certificate. It is renewed weeks before it expires. */
-const KEPT_MS = 60_000;
+const CACHE_MS = 60_000;
 
 /**
  * Returns a function that reads the operator's client certificate from its Secret, for GatewayClient. A missing Secret
@@ -22,7 +22,7 @@ export function operatorCredentials(
     const certificate = decoded(secret?.data?.['tls.crt']);
     const key = decoded(secret?.data?.['tls.key']);
     if (!certificate || !key) return undefined;
-    kept = { value: { certificate, key }, until: now().getTime() + KEPT_MS };
+    kept = { value: { certificate, key }, until: now().getTime() + CACHE_MS };
     return kept.value;
   };
 }

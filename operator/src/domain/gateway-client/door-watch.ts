@@ -1,18 +1,18 @@
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import type { DoorClient, DoorTarget } from './client.ts';
-import { DoorError } from './errors.ts';
+import type { GatewayClient, GatewayTarget } from './client.ts';
+import { GatewayError } from './errors.ts';
 
 /** Polling intervals for a gateway. A more recent response is reused. */
 export const POLL_MS = { ready: 25_000, notReady: 1_500 } as const;
 
 /** Caches the latest status of each node's gateway. */
-export class DoorWatch {
-  readonly #doors: Pick<DoorClient, 'status'>;
+export class GatewayWatch {
+  readonly #gateways: Pick<GatewayClient, 'status'>;
   readonly #now: () => Date;
-  readonly #readings = new Map<string, { readonly pod: string; readonly reading: DoorReading }>();
+  readonly #readings = new Map<string, { readonly pod: string; readonly reading: GatewayReading }>();
 
-  constructor(doors: Pick<DoorClient, 'status'>, now: () => Date) {
-    this.#doors = doors;
+  constructor(gateways: Pick<GatewayClient, 'status'>, now: () => Date) {
+    this.#gateways = gateways;
     this.#now = now;
   }
 
@@ -22,16 +22,16 @@ export class DoorWatch {
    * @param podUid a response from another pod is never reused
    * @param maxAgeMs see POLL_MS
    */
-  async read(node: string, podUid: string, target: DoorTarget, maxAgeMs: number): Promise<DoorReading> {
+  async read(node: string, podUid: string, target: GatewayTarget, maxAgeMs: number): Promise<GatewayReading> {
     const known = this.#readings.get(node);
     if (known?.pod === podUid && this.#now().getTime() - known.reading.at.getTime() < maxAgeMs) return known.reading;
-    const reading = await this.#ask(target);
+    const reading = await this.#request(target);
     this.#readings.set(node, { pod: podUid, reading });
     return reading;
   }
 
   /** Returns the pod's latest response, however old. */
-  last(node: string, podUid: string | undefined): DoorReading | undefined {
+  last(node: string, podUid: string | undefined): GatewayReading | undefined {
     const known = this.#readings.get(node);
     return known && known.pod === podUid ? known.reading : undefined;
   }
@@ -40,19 +40,19 @@ export class DoorWatch {
     this.#readings.delete(node);
   }
 
-  async #ask(target: DoorTarget): Promise<DoorReading> {
+  async #request(target: GatewayTarget): Promise<GatewayReading> {
     try {
-      const status = await this.#doors.status(target);
+      const status = await this.#gateways.status(target);
       return { at: this.#now(), status };
     } catch (error) {
-      if (!(error instanceof DoorError)) throw error;
+      if (!(error instanceof GatewayError)) throw error;
       return { at: this.#now(), error: error.message };
     }
   }
 }
 
 /** The latest status response of a node's gateway. */
-export interface DoorReading {
+export interface GatewayReading {
   readonly at: Date;
   readonly status?: NodeStatus | undefined;
   readonly error?: string | undefined;

@@ -1,5 +1,5 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { DoorConfig, DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
@@ -7,10 +7,10 @@ import { shortHash, stableJson } from '../workload/hash.ts';
 import { base64Values, manifest } from '../workload/manifest.ts';
 import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 import { daemonProcesses, type ModuleSettings, moduleFile } from './module.ts';
-import { DOORS_KEY, MEMBERS_KEY } from './peers.ts';
+import { GATEWAYS_KEY, MEMBERS_KEY } from './peers.ts';
 
 /** Mount paths in the gateway's container. */
-export const doorPaths = {
+export const gatewayPaths = {
   config: '/etc/quorum/door',
   tls: '/etc/quorum/tls',
   operatorCa: '/etc/quorum/operator-ca',
@@ -23,7 +23,7 @@ export const doorPaths = {
   databaseCa: '/etc/quorum/database-ca',
   policies: '/etc/quorum/policies',
   transactionManagerTls: '/etc/quorum/ptm-tls',
-  doors: '/etc/quorum/doors',
+  gateways: '/etc/quorum/doors',
   issuers: '/etc/quorum/issuers',
   softhsm: '/run/softhsm',
   database: '/var/lib/quorum',
@@ -44,7 +44,7 @@ export type SignerDatabase =
   | { readonly kind: 'embedded' };
 
 /** The gateway's signing settings. */
-export interface DoorSigner {
+export interface GatewaySigner {
   readonly name: string;
   readonly accounts: readonly {
     readonly name: string;
@@ -67,7 +67,7 @@ export interface DoorSigner {
   readonly anchor?: { readonly account?: string | undefined; readonly everySeconds: number } | undefined;
 }
 
-export interface DoorPlan {
+export interface GatewayPlan {
   readonly chain: {
     readonly chainId: number;
     readonly genesisSha256: string;
@@ -75,7 +75,7 @@ export interface DoorPlan {
     readonly earlier?: readonly string[];
   };
   /** For a gateway of release 0.1.0, which reads no issuers file. */
-  readonly issuers: DoorConfig['issuers'];
+  readonly issuers: GatewayConfig['issuers'];
   readonly cors: readonly string[];
   readonly limits: {
     readonly requestsPerSecond: number;
@@ -84,8 +84,8 @@ export interface DoorPlan {
     readonly maxBodyBytes: number;
     readonly maxBatch: number;
   };
-  readonly tracing?: DoorConfig['tracing'];
-  readonly signer?: DoorSigner | undefined;
+  readonly tracing?: GatewayConfig['tracing'];
+  readonly signer?: GatewaySigner | undefined;
   /** The node's TesseraNode. */
   readonly transactionManager?: { readonly name: string; readonly url: string } | undefined;
 }
@@ -97,7 +97,7 @@ const SERVICE_SESSIONS = 2;
 const LEDGER_DAYS = 400;
 
 /** Builds the content of door.json. It refers to PINs, tokens and keys only by file path. */
-export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
+export function gatewayConfig(frame: NodeFrame, plan: GatewayPlan): GatewayConfigInput {
   return {
     node: {
       name: frame.name,
@@ -109,23 +109,23 @@ export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
     chain: plan.chain,
     listen: { door: { port: ports.door }, ops: { port: ports.ops }, probes: { port: ports.probes } },
     tls: {
-      certFile: `${doorPaths.tls}/tls.crt`,
-      keyFile: `${doorPaths.tls}/tls.key`,
-      organizationCaFile: `${doorPaths.organizationCa}/ca.crt`,
-      operatorCaFile: `${doorPaths.operatorCa}/ca.crt`,
+      certFile: `${gatewayPaths.tls}/tls.crt`,
+      keyFile: `${gatewayPaths.tls}/tls.key`,
+      organizationCaFile: `${gatewayPaths.organizationCa}/ca.crt`,
+      operatorCaFile: `${gatewayPaths.operatorCa}/ca.crt`,
     },
     upstream: {
       http: `http://127.0.0.1:${ports.gethHttp}`,
       ws: `ws://127.0.0.1:${ports.gethWebSocket}`,
       metrics: `http://127.0.0.1:${ports.gethMetrics}/debug/metrics/prometheus`,
     },
-    doorsFile: `${doorPaths.doors}/${DOORS_KEY}`,
+    doorsFile: `${gatewayPaths.gateways}/${GATEWAYS_KEY}`,
     ...(plan.transactionManager ? { tessera: tesseraConfig(plan.transactionManager) } : {}),
     issuers: plan.issuers,
     cors: { origins: [...plan.cors] },
     limits: plan.limits,
     ...(plan.tracing ? { tracing: plan.tracing } : {}),
-    ledger: { membersFile: `${doorPaths.doors}/${MEMBERS_KEY}`, retentionDays: LEDGER_DAYS },
+    ledger: { membersFile: `${gatewayPaths.gateways}/${MEMBERS_KEY}`, retentionDays: LEDGER_DAYS },
     logging: { level: 'info' },
     evidence: {
       processes: [
@@ -139,12 +139,14 @@ export function doorConfig(frame: NodeFrame, plan: DoorPlan): DoorConfigInput {
 }
 
 /** The gateway uses the same client certificate as geth, and reloads it on renewal. */
-function tesseraConfig(manager: NonNullable<DoorPlan['transactionManager']>): NonNullable<DoorConfigInput['tessera']> {
-  const file = (name: string) => `${doorPaths.transactionManagerTls}/${name}`;
-  return { ...manager, tls: { caFile: file('ca.crt'), certFile: file('tls.crt'), keyFile: file('tls.key') } };
+function tesseraConfig(
+  tessera: NonNullable<GatewayPlan['transactionManager']>,
+): NonNullable<GatewayConfigInput['tessera']> {
+  const file = (name: string) => `${gatewayPaths.transactionManagerTls}/${name}`;
+  return { ...tessera, tls: { caFile: file('ca.crt'), certFile: file('tls.crt'), keyFile: file('tls.key') } };
 }
 
-function signerConfig(signer: DoorSigner): NonNullable<DoorConfigInput['signer']> {
+function signerConfig(signer: GatewaySigner): NonNullable<GatewayConfigInput['signer']> {
   return {
     name: signer.name,
     accounts: signer.accounts.map(({ name, address, keyId, retired, imported }) => ({
@@ -167,25 +169,25 @@ function signerConfig(signer: DoorSigner): NonNullable<DoorConfigInput['signer']
     database: databaseConfig(signer.database),
     ...(signer.anchor ? { anchor: anchorConfig(signer.anchor) } : {}),
     sessions: signer.sessions,
-    policiesFile: `${doorPaths.policies}/${POLICIES_FILE}`,
+    policiesFile: `${gatewayPaths.policies}/${POLICIES_FILE}`,
   };
 }
 
-function anchorConfig({ account, everySeconds }: NonNullable<DoorSigner['anchor']>) {
+function anchorConfig({ account, everySeconds }: NonNullable<GatewaySigner['anchor']>) {
   return { everySeconds, ...(account === undefined ? {} : { account }) };
 }
 
 /** Configures the process that signs with the service token. Only the service PIN is mounted. */
 function serviceConfig(
   module: ModuleSettings,
-  { label, serial, keyId }: NonNullable<DoorSigner['service']>,
-): NonNullable<NonNullable<DoorConfigInput['signer']>['service']> {
+  { label, serial, keyId }: NonNullable<GatewaySigner['service']>,
+): NonNullable<NonNullable<GatewayConfigInput['signer']>['service']> {
   return {
     hsm: {
       ...hsmConfig(module, 'service'),
       tokenLabel: label,
       tokenSerial: serial,
-      pinFile: `${doorPaths.pin}/service-pin`,
+      pinFile: `${gatewayPaths.pin}/service-pin`,
       sessions: SERVICE_SESSIONS,
     },
     keyId,
@@ -195,35 +197,35 @@ function serviceConfig(
 /** Each process has its own copy of the SoftHSM tokens, because a login rewrites them. */
 function hsmConfig(module: ModuleSettings, process: 'account' | 'service') {
   const { environment, signTimeoutMs, softhsm } = module;
-  const directory = `${doorPaths.softhsm}/${process}`;
+  const directory = `${gatewayPaths.softhsm}/${process}`;
   return {
     modulePath: moduleFile(module),
     signTimeoutMs,
     ...(Object.keys(environment).length > 0 ? { environment: { ...environment } } : {}),
-    ...(softhsm ? { softhsm: { archiveFile: `${doorPaths.token}/token.tar.gz`, directory } } : {}),
+    ...(softhsm ? { softhsm: { archiveFile: `${gatewayPaths.token}/token.tar.gz`, directory } } : {}),
   };
 }
 
-function databaseConfig(database: SignerDatabase): NonNullable<DoorConfigInput['signer']>['database'] {
-  if (database.kind === 'embedded') return { kind: 'embedded', directory: doorPaths.database };
+function databaseConfig(database: SignerDatabase): NonNullable<GatewayConfigInput['signer']>['database'] {
+  if (database.kind === 'embedded') return { kind: 'embedded', directory: gatewayPaths.database };
   const { ownCa, password, ...server } = database;
   return {
     ...server,
-    caFile: `${ownCa ? doorPaths.databaseCa : doorPaths.organizationCa}/ca.crt`,
+    caFile: `${ownCa ? gatewayPaths.databaseCa : gatewayPaths.organizationCa}/ca.crt`,
     ...(password
       ? {
-          passwordFile: `${doorPaths.databasePassword}/password`,
-          fingerprintKeyFile: `${doorPaths.fingerprintKey}/key`,
+          passwordFile: `${gatewayPaths.databasePassword}/password`,
+          fingerprintKeyFile: `${gatewayPaths.fingerprintKey}/key`,
         }
-      : { certFile: `${doorPaths.databaseTls}/tls.crt`, keyFile: `${doorPaths.databaseTls}/tls.key` }),
+      : { certFile: `${gatewayPaths.databaseTls}/tls.crt`, keyFile: `${gatewayPaths.databaseTls}/tls.key` }),
   };
 }
 
 /** Label that selects a node's gateway configuration Secrets, including old ones. */
-export const DOOR_CONFIG_LABEL = 'quorum-operator.io/config';
+export const GATEWAY_CONFIG_LABEL = 'quorum-operator.io/config';
 
 /** The hash leaves out the issuers: gateways reload them from another Secret, so a change must not restart a pod. */
-export function doorConfigName(gateway: string, config: DoorConfigInput): string {
+export function gatewayConfigName(gateway: string, config: GatewayConfigInput): string {
   return `${gateway}-door-${shortHash(stableJson({ ...config, issuers: [] }))}`;
 }
 
@@ -231,15 +233,15 @@ export function doorConfigName(gateway: string, config: DoorConfigInput): string
  * Builds the immutable Secret `<node>-door-<hash>`. A new configuration gets a new name and so changes the pod
  * template. A running pod's configuration never changes, and the rollout restarts pods in a safe order.
  */
-export function doorConfigSecret(frame: NodeFrame, plan: DoorPlan): Secret {
-  const config = doorConfig(frame, plan);
+export function gatewayConfigSecret(frame: NodeFrame, plan: GatewayPlan): Secret {
+  const config = gatewayConfig(frame, plan);
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: doorConfigName(frame.name, config),
+      name: gatewayConfigName(frame.name, config),
       namespace: frame.namespace,
-      labels: { ...frameLabels(frame), [DOOR_CONFIG_LABEL]: 'door' },
+      labels: { ...frameLabels(frame), [GATEWAY_CONFIG_LABEL]: 'door' },
       owner: frame.owner,
     },
     { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': stableJson(config) }) },

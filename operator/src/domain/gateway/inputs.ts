@@ -2,7 +2,7 @@
 
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import type { EffectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { COMPRESSED_GENESIS_KEY, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
@@ -48,7 +48,7 @@ export function readDirectory(configMap: ConfigMap | undefined): MemberDirectory
  * listed: without it, the others would conclude that the organization has no private state and respond from the public
  * state.
  */
-export function doorsOf(nodes: readonly QuorumNode[], organization: string, namespace: string): OtherDoor[] {
+export function gatewaysOf(nodes: readonly QuorumNode[], organization: string, namespace: string): OtherGateway[] {
   return nodes
     .filter(({ metadata, spec }) => spec.organization === organization && metadata.namespace === namespace)
     .filter(({ metadata, spec }) => !metadata.deletionTimestamp && (!spec.suspend || spec.tesseraRef))

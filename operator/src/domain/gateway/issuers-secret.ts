@@ -1,7 +1,7 @@
 /** Secret `<gateway>-issuers` contains the issuers that running gateways reload, and stores their last good keys. */
 
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { type FollowedIssuer, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { type IssuersFileEntry, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { z } from 'zod';
@@ -22,7 +22,7 @@ const fetchOutcome = z.object({
 export type FetchOutcome = z.output<typeof fetchOutcome>;
 
 export interface StoredIssuers {
-  readonly issuers: readonly FollowedIssuer[];
+  readonly issuers: readonly IssuersFileEntry[];
   readonly fetches: readonly FetchOutcome[];
 }
 

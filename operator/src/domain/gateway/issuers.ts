@@ -3,7 +3,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { audience, objectNames } from '@quorum-operator/common/base/names.ts';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -99,7 +99,7 @@ export async function readConfigMapText(
 }
 
 /** Converts issuers to their form in door.json, omitting those without keys. */
-export function configuredIssuers(readings: readonly IssuerReading[]): DoorConfig['issuers'] {
+export function configuredIssuers(readings: readonly IssuerReading[]): GatewayConfig['issuers'] {
   return readings.flatMap(({ issuer, audience, rules, keys }) =>
     keys.kind === 'ok' ? [{ issuer, audience, ...rules, jwks: keys.jwks }] : [],
   );

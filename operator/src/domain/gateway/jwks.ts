@@ -1,4 +1,4 @@
-import type { FollowedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import type { IssuersFileEntry } from '@quorum-operator/common/contracts/issuers-file.ts';
 
 const ASYMMETRIC = new Set(['EC', 'RSA', 'OKP']);
 /** Members that only private or symmetric keys have (RFC 7518, section 6). */
@@ -38,7 +38,7 @@ export function keyProblem(key: unknown): string | undefined {
   return undefined;
 }
 
-export type Jwks = FollowedIssuer['jwks'];
+export type Jwks = IssuersFileEntry['jwks'];
 
 export type JwksReading =
   | { readonly kind: 'ok'; readonly jwks: Jwks }

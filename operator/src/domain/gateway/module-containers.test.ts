@@ -3,7 +3,7 @@ import { HSM_WORKING_DIR } from '@quorum-operator/common/contracts/hsm-environme
 import { describe, expect, it } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { containerSecurityContext } from '../workload/security.ts';
-import { doorPaths } from './config.ts';
+import { gatewayPaths } from './config.ts';
 import { moduleMounts, modulePaths, modulePlan, moduleVolumes } from './module.ts';
 import { jobInitContainers, moduleContainers } from './module-containers.ts';
 
@@ -62,7 +62,7 @@ it('passes the working directory to the module through an environment variable',
 
 describe('mount paths', () => {
   const accepted = (path: string): boolean => hsmModule.safeParse({ writablePaths: [path] }).success;
-  const ours = [...Object.values(doorPaths), ...Object.values(modulePaths), '/var/run/secrets/quorum-operator'];
+  const ours = [...Object.values(gatewayPaths), ...Object.values(modulePaths), '/var/run/secrets/quorum-operator'];
 
   it.each([...ours, '/app', '/tmp', '/usr/local/bin', '/lib/x86_64-linux-gnu', '/dev/termination-log'])(
     'refuses %s and its parent directories',

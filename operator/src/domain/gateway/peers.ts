@@ -1,5 +1,5 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
@@ -8,14 +8,14 @@ import { manifest } from '../workload/manifest.ts';
 import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 
 /** ConfigMap key that lists the organization's other gateways. */
-export const DOORS_KEY = 'doors.json';
+export const GATEWAYS_KEY = 'doors.json';
 
 /**
  * Renders `doors.json`: the organization's other gateways, which a gateway fails over to when its geth is down or
  * behind.
  */
-export function doorsJson(doors: readonly OtherDoor[]): string {
-  const sorted = [...doors].sort((a, b) => (a.name < b.name ? -1 : 1));
+export function gatewaysJson(gateways: readonly OtherGateway[]): string {
+  const sorted = [...gateways].sort((a, b) => (a.name < b.name ? -1 : 1));
   return stableJson({
     doors: sorted.map(({ name, url, tessera }) => (tessera ? { name, url, tessera } : { name, url })),
   });
@@ -49,7 +49,7 @@ export function peersConfigMap(
   frame: NodeFrame,
   directory: MemberDirectory,
   publicKey: string,
-  doors: readonly OtherDoor[] = [],
+  gateways: readonly OtherGateway[] = [],
   tesseraFiles: Readonly<Record<string, string>> = {},
 ): ConfigMap {
   return manifest(
@@ -65,7 +65,7 @@ export function peersConfigMap(
       data: {
         'static-nodes.json': staticNodes(directory, { publicKey }),
         'permissioned-nodes.json': permissionedNodes(directory),
-        [DOORS_KEY]: doorsJson(doors),
+        [GATEWAYS_KEY]: gatewaysJson(gateways),
         [MEMBERS_KEY]: membersJson(directory),
         ...tesseraFiles,
       },

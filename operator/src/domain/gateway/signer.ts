@@ -4,8 +4,8 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import { databasePeers } from '../workload/database-pods.ts';
 import { selectorLabels } from '../workload/labels.ts';
-import { type PolicyPeer, podsHere } from '../workload/network-policy.ts';
-import type { DoorSigner, SignerDatabase } from './config.ts';
+import { type PolicyPeer, podsInOwnNamespace } from '../workload/network-policy.ts';
+import type { GatewaySigner, SignerDatabase } from './config.ts';
 import { modulePlan, moduleSettings } from './module.ts';
 import type { SignerVolumes } from './volumes.ts';
 
@@ -23,13 +23,13 @@ export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: 
   const { provision, postgres } = signer.spec.database;
   if (provision) {
     const pods = selectorLabels({ instance: signer.metadata.name, component: 'postgres' });
-    return { peers: [podsHere(pods)], port: ports.postgres };
+    return { peers: [podsInOwnNamespace(pods)], port: ports.postgres };
   }
   return postgres && { peers: databasePeers({ postgres }), port: postgres.port };
 }
 
 /** Builds a gateway's signing settings. @throws Error if the signer has no token yet */
-export function doorSigner(signer: HsmSigner): DoorSigner {
+export function gatewaySigner(signer: HsmSigner): GatewaySigner {
   const { token, accounts } = signer.status ?? {};
   if (!token || !accounts) throw new Error(`HsmSigner ${signer.metadata.name} has no token yet`);
   const { name } = signer.metadata;

@@ -4,7 +4,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { EnvVar, Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRET_MODE } from '../workload/security.ts';
-import { doorPaths } from './config.ts';
+import { gatewayPaths } from './config.ts';
 import { ISSUERS_KEY } from './issuers-secret.ts';
 import { type ModulePlan, moduleMounts, moduleVolumes } from './module.ts';
 
@@ -33,23 +33,25 @@ export interface SignerVolumes {
 export function signerMounts(signer: SignerVolumes): VolumeMount[] {
   return [
     ...moduleMounts(signer.module),
-    { name: 'hsm-pin', mountPath: doorPaths.pin, readOnly: true },
-    { name: 'policies', mountPath: doorPaths.policies, readOnly: true },
+    { name: 'hsm-pin', mountPath: gatewayPaths.pin, readOnly: true },
+    { name: 'policies', mountPath: gatewayPaths.policies, readOnly: true },
     ...(signer.module.softhsm
       ? [
-          { name: 'hsm-token', mountPath: doorPaths.token, readOnly: true },
-          { name: 'softhsm', mountPath: doorPaths.softhsm },
+          { name: 'hsm-token', mountPath: gatewayPaths.token, readOnly: true },
+          { name: 'softhsm', mountPath: gatewayPaths.softhsm },
         ]
       : []),
-    ...(signer.databaseTlsSecret ? [{ name: 'database-tls', mountPath: doorPaths.databaseTls, readOnly: true }] : []),
+    ...(signer.databaseTlsSecret
+      ? [{ name: 'database-tls', mountPath: gatewayPaths.databaseTls, readOnly: true }]
+      : []),
     ...(signer.databasePassword
       ? [
-          { name: 'database-password', mountPath: doorPaths.databasePassword, readOnly: true },
-          { name: 'fingerprint-key', mountPath: doorPaths.fingerprintKey, readOnly: true },
+          { name: 'database-password', mountPath: gatewayPaths.databasePassword, readOnly: true },
+          { name: 'fingerprint-key', mountPath: gatewayPaths.fingerprintKey, readOnly: true },
         ]
       : []),
-    ...(signer.databaseCa ? [{ name: 'database-ca', mountPath: doorPaths.databaseCa, readOnly: true }] : []),
-    ...(signer.embeddedDatabaseClaim ? [{ name: 'database', mountPath: doorPaths.database }] : []),
+    ...(signer.databaseCa ? [{ name: 'database-ca', mountPath: gatewayPaths.databaseCa, readOnly: true }] : []),
+    ...(signer.embeddedDatabaseClaim ? [{ name: 'database', mountPath: gatewayPaths.database }] : []),
   ];
 }
 
@@ -94,8 +96,8 @@ export function configMap(name: string, configMapName: string): Volume {
   return { name, configMap: { name: configMapName, defaultMode: 0o444 } };
 }
 
-export const issuersMount: VolumeMount = { name: 'issuers', mountPath: doorPaths.issuers, readOnly: true };
-export const issuersVariable: EnvVar = { name: ISSUERS_FILE_VARIABLE, value: `${doorPaths.issuers}/${ISSUERS_KEY}` };
+export const issuersMount: VolumeMount = { name: 'issuers', mountPath: gatewayPaths.issuers, readOnly: true };
+export const issuersVariable: EnvVar = { name: ISSUERS_FILE_VARIABLE, value: `${gatewayPaths.issuers}/${ISSUERS_KEY}` };
 
 /** The Secret is optional, so that a validator never waits for it. Until it exists, the gateway accepts no token. */
 export function issuersVolume(gateway: string): Volume {

@@ -5,7 +5,7 @@ import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
-import { authorityState, bundle, issuingAuthority } from '../pki/authority.ts';
+import { bundle, caState, issuingCa } from '../pki/authority.ts';
 import { type CertificateDeps, ensureCertificate } from '../pki/certificate.ts';
 import { manifest } from '../workload/manifest.ts';
 
@@ -37,23 +37,23 @@ export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void
   if (monitoringNamespace === undefined) return;
   const own = { [labels.managedBy]: MANAGED_BY };
   const secret = await deps.client.get(SECRETS, { namespace, name: objectNames.operatorCaSecret });
-  const state = secret && authorityState(secret);
+  const state = secret && caState(secret);
   if (!state) return;
   await ensureCertificate(deps, {
     namespace,
     secretName: MONITORING_SECRET,
     labels: own,
-    authority: issuingAuthority(secret)!,
+    ca: issuingCa(secret)!,
     commonName: 'prometheus',
     uris: [MONITORING_URI],
     usages: ['client'],
   });
-  const authorities = deps.informers
+  const cas = deps.informers
     .of(CONFIGMAPS)
     .list()
     .filter(({ metadata }) => metadata.name === objectNames.organizationCa)
     .flatMap(({ data }) => data?.['ca.crt'] ?? []);
-  if (authorities.length === 0) return;
+  if (cas.length === 0) return;
   const about = { apiVersion: 'v1', kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
-  await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...authorities].sort()) } }));
+  await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...cas].sort()) } }));
 }

@@ -39,7 +39,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
       condition.reset();
       for (const resource of resources()) {
         for (const { type, status, reason } of resource.status?.conditions ?? []) {
-          condition.set({ ...who(resource), type, reason: reason ?? '' }, value[status] ?? -1);
+          condition.set({ ...resourceLabels(resource), type, reason: reason ?? '' }, value[status] ?? -1);
         }
       }
     },
@@ -107,7 +107,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
   });
 }
 
-function who(resource: CustomResource): Record<string, string> {
+function resourceLabels(resource: CustomResource): Record<string, string> {
   const { kind, metadata } = resource;
   const member = resource.kind === 'Consortium' ? undefined : resource.spec;
   return {

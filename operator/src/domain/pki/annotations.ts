@@ -11,4 +11,4 @@ export const MEMBER_CAS_ANNOTATION = `${GROUP}/member-cas`;
  * Name of the Certificate and Secret from which the operator learns a cert-manager issuer's CA. The certificate grants
  * no access.
  */
-export const PROBE = 'organization-ca-probe';
+export const ISSUER_PROBE_NAME = 'organization-ca-probe';

@@ -1,5 +1,5 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
-import { type Authority, checkAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, checkCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { backdated, needsBackdating } from './backdate.ts';
 import { certificatesOf, inspect } from './inspect.ts';
@@ -20,7 +20,7 @@ const NEXT_KEY = 'next.key';
 const PREVIOUS_CERTIFICATE = 'previous.crt';
 
 /** Progress of a CA rotation, read from the CA's Secret. Contains certificates and no private key. */
-export interface AuthorityState {
+export interface CaState {
   /** Resource version of the Secret, for optimistic concurrency. */
   readonly version?: string | undefined;
   /** PEM of the issuing CA. */
@@ -37,7 +37,7 @@ export interface AuthorityState {
 }
 
 /** A CA that signs leaf certificates, with the bundle that their holders must trust. */
-export interface IssuingAuthority extends Authority {
+export interface IssuingCa extends Ca {
   /** PEM of all trusted CAs, with the issuing CA first. Defaults to the issuing CA alone. */
   readonly bundle?: string | undefined;
 }
@@ -47,14 +47,14 @@ export interface IssuingAuthority extends Authority {
  * @returns undefined if `tls.crt` or `tls.key` is missing
  * @throws Error if the content is unusable; the message quotes no key
  */
-export function authorityState(secret: Secret): AuthorityState | undefined {
+export function caState(secret: Secret): CaState | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
-  checkAuthority(pair);
+  checkCa(pair);
   const [next, nextKey] = [secretText(secret, NEXT_CERTIFICATE), secretText(secret, NEXT_KEY)];
   if (next !== undefined || nextKey !== undefined) {
     try {
-      checkAuthority({ certificatePem: next ?? '', keyPem: nextKey ?? '' });
+      checkCa({ certificatePem: next ?? '', keyPem: nextKey ?? '' });
     } catch {
       throw new Error(`${NEXT_CERTIFICATE} and ${NEXT_KEY} do not match. Remove both to restart the rotation`);
     }
@@ -73,12 +73,12 @@ export function authorityState(secret: Secret): AuthorityState | undefined {
 }
 
 /** Returns the CAs to trust, with the issuing CA first. */
-export function trustBundle(state: Pick<AuthorityState, 'current' | 'next' | 'previous'>): string {
+export function trustBundle(state: Pick<CaState, 'current' | 'next' | 'previous'>): string {
   return bundle([state.current, state.next ?? '', state.previous ?? '']);
 }
 
 /** Returns the CAs to trust, oldest first, so that the order does not change when the new CA starts issuing. */
-export function stableTrustBundle(state: Pick<AuthorityState, 'current' | 'next' | 'previous'>): string {
+export function stableTrustBundle(state: Pick<CaState, 'current' | 'next' | 'previous'>): string {
   const all = certificatesOf(trustBundle(state));
   // A single certificate needs no parsing.
   if (all.length < 2) return all.join('');
@@ -92,7 +92,7 @@ export function bundle(pems: readonly string[]): string {
 }
 
 /** Reads the issuing CA and the trust bundle from a Secret. */
-export function issuingAuthority(secret: Secret | undefined): IssuingAuthority | undefined {
+export function issuingCa(secret: Secret | undefined): IssuingCa | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
   const [next, previous] = [NEXT_CERTIFICATE, PREVIOUS_CERTIFICATE].map((key) => secretText(secret, key));
@@ -100,8 +100,8 @@ export function issuingAuthority(secret: Secret | undefined): IssuingAuthority |
 }
 
 /** One atomic step of a rotation, applied to the CA's Secret as a JSON merge patch. */
-export type AuthorityChange =
-  | { readonly kind: 'begin'; readonly authority: Authority }
+export type CaChange =
+  | { readonly kind: 'begin'; readonly ca: Ca }
   | { readonly kind: 'backdate'; readonly at: Date }
   | { readonly kind: 'markTrusted'; readonly at: Date | undefined }
   | { readonly kind: 'switch' }
@@ -109,7 +109,7 @@ export type AuthorityChange =
   | { readonly kind: 'finish' };
 
 /** Builds the patch for a step. It includes the resource version, so that one of two concurrent writers fails. */
-export function authorityPatch(secret: Secret, change: AuthorityChange): object {
+export function caPatch(secret: Secret, change: CaChange): object {
   const { resourceVersion, annotations = {} } = secret.metadata;
   const patch = (values: { [name: string]: string | null }, data?: Record<string, string | null | undefined>) => ({
     metadata: { resourceVersion, annotations: values },
@@ -117,7 +117,7 @@ export function authorityPatch(secret: Secret, change: AuthorityChange): object 
   });
   switch (change.kind) {
     case 'begin': {
-      const { certificatePem, keyPem } = change.authority;
+      const { certificatePem, keyPem } = change.ca;
       const request = annotations[ROTATE_ANNOTATION];
       return patch(
         request ? { [ROTATED_ANNOTATION]: request } : {},

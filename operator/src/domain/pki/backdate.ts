@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { type Authority, CLOCK_SKEW_MS, DAY_MS } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, CLOCK_SKEW_MS, DAY_MS } from '@quorum-operator/common/formats/x509.ts';
 import { fieldsOf, signCertificate } from '@quorum-operator/common/formats/x509-encode.ts';
 import { inspect } from './inspect.ts';
 
@@ -17,7 +17,7 @@ export function needsBackdating(certificatePem: string, now: Date): boolean {
  * the new certificate, and no overlap is needed. `notAfter` stays too: a clock that is behind cannot shorten the CA's life.
  * @returns PEM of the new certificate
  */
-export function backdated({ certificatePem, keyPem }: Authority, now: Date): string {
+export function backdated({ certificatePem, keyPem }: Ca, now: Date): string {
   const certificate = new X509Certificate(certificatePem);
   const { validFromDate, validToDate: notAfter } = certificate;
   const days = Math.ceil((validFromDate.getTime() - now.getTime() + CLOCK_SKEW_MS) / DAY_MS);

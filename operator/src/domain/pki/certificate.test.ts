@@ -1,27 +1,27 @@
 import { labels, OPERATOR_URI } from '@quorum-operator/common/base/names.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
-  AuthorityMissingError,
-  AuthorityUnusableError,
+  CaMissingError,
+  CaUnusableError,
   type CertificateRequest,
   ensureCertificate,
   keepCertificate,
 } from './certificate.ts';
-import { belongsTogether, inspect } from './inspect.ts';
+import { inspect, isValidPair } from './inspect.ts';
 import { certificateMetrics } from './metrics.ts';
-import { ensureOperatorAuthority, type OperatorAuthorityDeps } from './operator-authority.ts';
+import { ensureOperatorCa, type OperatorCaDeps } from './operator-authority.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
 
 const start = new Date('2026-03-01T00:00:00Z');
 const day = 86_400_000;
 
 /** In-memory Secrets behind the client and applier interfaces. Counts writes. */
-class Secrets implements OperatorAuthorityDeps {
+class Secrets implements OperatorCaDeps {
   readonly objects = new Map<string, Secret>();
   readonly configMaps = new Map<string, ConfigMap>();
   readonly #kinds: Record<string, Map<string, KubeObject>> = { Secret: this.objects, ConfigMap: this.configMaps };
@@ -66,8 +66,8 @@ class Secrets implements OperatorAuthorityDeps {
     return this.time;
   }
 
-  async authority(commonName: string): Promise<void> {
-    const { certificatePem, keyPem } = await createAuthority({ commonName, now: start, days: 3650 });
+  async createCa(commonName: string): Promise<void> {
+    const { certificatePem, keyPem } = await createCa({ commonName, now: start, days: 3650 });
     this.objects.set('ns/organization-ca', {
       apiVersion: 'v1',
       kind: 'Secret',
@@ -91,7 +91,7 @@ let secrets: Secrets;
 
 beforeEach(async () => {
   secrets = new Secrets();
-  await secrets.authority('demo/alpha');
+  await secrets.createCa('demo/alpha');
 });
 
 describe('ensureCertificate', () => {
@@ -102,7 +102,7 @@ describe('ensureCertificate', () => {
     expect(secret.type).toBe('kubernetes.io/tls');
     expect(Object.keys(secret.data!)).toEqual(['tls.crt', 'tls.key', 'ca.crt']);
     const ca = tlsPair(secrets.objects.get('ns/organization-ca'))!.certificatePem;
-    expect(belongsTogether(secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!, ca)).toBe(true);
+    expect(isValidPair(secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!, ca)).toBe(true);
     expect(secretText(secret, 'ca.crt')).toBe(ca);
 
     const second = await ensureCertificate(secrets, request);
@@ -143,7 +143,7 @@ describe('ensureCertificate', () => {
 
   it('issues again when the CA changed or the Secret was damaged', async () => {
     await ensureCertificate(secrets, request);
-    await secrets.authority('demo/alpha');
+    await secrets.createCa('demo/alpha');
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
     secrets.objects.get('ns/node-tls')!.data!['tls.key'] = Buffer.from('nonsense').toString('base64');
     expect((await ensureCertificate(secrets, request)).renewed).toBe(true);
@@ -154,26 +154,30 @@ describe('ensureCertificate', () => {
 
   it('updates the trust bundle without issuing a new certificate', async () => {
     const first = await ensureCertificate(secrets, request);
-    const next = await createAuthority({ commonName: 'demo/alpha', unit: 'next', now: start, days: 3650 });
-    const authority = secrets.objects.get('ns/organization-ca')!;
-    Object.assign(authority.data!, secretData({ 'next.crt': next.certificatePem, 'next.key': next.keyPem }));
+    const next = await createCa({ commonName: 'demo/alpha', unit: 'next', now: start, days: 3650 });
+    const caSecret = secrets.objects.get('ns/organization-ca')!;
+    Object.assign(caSecret.data!, secretData({ 'next.crt': next.certificatePem, 'next.key': next.keyPem }));
     const second = await ensureCertificate(secrets, request);
     expect(second).toMatchObject({ renewed: false, fingerprint: first.fingerprint });
     expect(second.trusts).not.toBe(first.trusts);
     const held = secretText(secrets.objects.get('ns/node-tls'), 'ca.crt')!;
-    expect(held).toBe(secretText(authority, 'tls.crt')! + next.certificatePem);
+    expect(held).toBe(secretText(caSecret, 'tls.crt')! + next.certificatePem);
     await ensureCertificate(secrets, request);
     expect(secrets.writes).toBe(2);
   });
 
   it("issues again once for each new value of the owner's renewal annotation", async () => {
-    const owner = (word?: string): KubeObject => ({
+    const owner = (annotation?: string): KubeObject => ({
       apiVersion: 'quorum-operator.io/v1alpha1',
       kind: 'QuorumNode',
-      metadata: { name: 'node', uid: 'u', annotations: word ? { 'quorum-operator.io/renew-certificates': word } : {} },
+      metadata: {
+        name: 'node',
+        uid: 'u',
+        annotations: annotation ? { 'quorum-operator.io/renew-certificates': annotation } : {},
+      },
     });
-    const renewed = async (word?: string) =>
-      (await ensureCertificate(secrets, { ...request, owner: owner(word) })).renewed;
+    const renewed = async (annotation?: string) =>
+      (await ensureCertificate(secrets, { ...request, owner: owner(annotation) })).renewed;
     await renewed();
     expect([await renewed(), await renewed('a'), await renewed('a'), await renewed('b'), await renewed()]).toEqual([
       false,
@@ -205,14 +209,14 @@ describe('ensureCertificate', () => {
   it('names the Secret that a damaged or expired CA cannot renew, and keeps a valid certificate', async () => {
     const { renewAt } = await ensureCertificate(secrets, request);
     secrets.time = renewAt;
-    const authority = secrets.objects.get('ns/organization-ca')!;
-    const { data } = structuredClone(authority);
-    Object.assign(authority.data!, secretData({ 'tls.key': 'hunter2' }));
+    const caSecret = secrets.objects.get('ns/organization-ca')!;
+    const { data } = structuredClone(caSecret);
+    Object.assign(caSecret.data!, secretData({ 'tls.key': 'hunter2' }));
     const attempt = ensureCertificate(secrets, request);
-    await expect(attempt).rejects.toThrow(AuthorityUnusableError);
+    await expect(attempt).rejects.toThrow(CaUnusableError);
     await expect(attempt).rejects.toThrow('Secret ns/node-tls');
     await expect(attempt).rejects.not.toThrow('hunter2');
-    authority.data = data;
+    caSecret.data = data;
     secrets.time = new Date('2037-01-01T00:00:00Z');
     await expect(ensureCertificate(secrets, request)).rejects.toThrow(/expired.*2036/);
     secrets.time = start;
@@ -243,7 +247,7 @@ describe('ensureCertificate', () => {
 
   it('throws a waiting error while the CA is missing', async () => {
     secrets.objects.clear();
-    await expect(ensureCertificate(secrets, request)).rejects.toThrow(AuthorityMissingError);
+    await expect(ensureCertificate(secrets, request)).rejects.toThrow(CaMissingError);
     await expect(ensureCertificate(secrets, request)).rejects.toThrow('ns/organization-ca');
   });
 
@@ -282,16 +286,16 @@ describe('ensureCertificate', () => {
     expect(await keepCertificate(deps, unnamed)).toBeUndefined();
     await ensureCertificate(deps, { ...request, owner });
     expect(await keepCertificate(deps, unnamed)).toMatchObject({ renewed: false });
-    await secrets.authority('next');
+    await secrets.createCa('next');
     expect(await keepCertificate(deps, unnamed)).toMatchObject({ renewed: true });
     const kept = secrets.objects.get('ns/node-tls')!;
     expect(inspect(secretText(kept, 'tls.crt')!)).toMatchObject({ commonName: 'node', issuer: 'CN=next' });
     kept.data!['tls.crt'] = 'damaged';
     expect(await keepCertificate(deps, unnamed)).toMatchObject({ renewed: true });
 
-    await secrets.authority('third');
-    const brought = { ...owner, spec: { certificate: { secretRef: { name: 'node-tls' } } } };
-    expect(await keepCertificate(deps, { ...unnamed, owner: brought })).toBeUndefined();
+    await secrets.createCa('third');
+    const provided = { ...owner, spec: { certificate: { secretRef: { name: 'node-tls' } } } };
+    expect(await keepCertificate(deps, { ...unnamed, owner: provided })).toBeUndefined();
     const other = { ...owner, metadata: { name: 'box', uid: 'other' } };
     expect(await keepCertificate(deps, { ...unnamed, owner: other })).toBeUndefined();
   });
@@ -328,20 +332,20 @@ describe('ensureCertificate', () => {
 
 describe("the operator's CA", () => {
   it("is created once with a client certificate in the operator's namespace", async () => {
-    const first = await ensureOperatorAuthority(secrets);
+    const first = await ensureOperatorCa(secrets);
     expect(secrets.writes).toBe(2);
     const client = tlsPair(secrets.objects.get('operator/quorum-operator-client-tls'))!;
     expect(inspect(client.certificatePem)).toMatchObject({ uris: [OPERATOR_URI], usages: ['client'], dnsNames: [] });
-    expect(belongsTogether(client.certificatePem, client.keyPem, first.caPem)).toBe(true);
-    const again = await ensureOperatorAuthority(secrets);
+    expect(isValidPair(client.certificatePem, client.keyPem, first.caPem)).toBe(true);
+    const again = await ensureOperatorCa(secrets);
     expect(again).toEqual({ ...first, client: { ...first.client, renewed: false } });
     expect(secrets.writes).toBe(2);
     expect(first.renewAt).toEqual(first.client.renewAt);
   });
 
   it('is reported and not replaced when it is damaged', async () => {
-    await ensureOperatorAuthority(secrets);
+    await ensureOperatorCa(secrets);
     delete secrets.objects.get('operator/quorum-operator-ca')!.data!['tls.key'];
-    await expect(ensureOperatorAuthority(secrets)).rejects.toThrow('operator/quorum-operator-ca');
+    await expect(ensureOperatorCa(secrets)).rejects.toThrow('operator/quorum-operator-ca');
   });
 });

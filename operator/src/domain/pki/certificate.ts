@@ -4,14 +4,21 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../workload/manifest.ts';
-import { type IssuingAuthority, issuingAuthority } from './authority.ts';
+import { type IssuingCa, issuingCa } from './authority.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
 import { type IssuerRef, issuerOf } from './cert-manager/issuer.ts';
-import { belongsTogether, type CertificateFacts, inspect, knowTogether, needsRenewal, saysExactly } from './inspect.ts';
-import { lifeOf } from './life.ts';
 import {
-  AuthorityMissingError,
-  AuthorityUnusableError,
+  type CertificateFields,
+  inspect,
+  isValidPair,
+  matchesSubject,
+  needsRenewal,
+  rememberValidPair,
+} from './inspect.ts';
+import { lifetimeDays } from './life.ts';
+import {
+  CaMissingError,
+  CaUnusableError,
   type CertificateDeps,
   type CertificateRequest,
   type EnsuredCertificate,
@@ -22,8 +29,8 @@ import {
 import { secretData, secretText, tlsPair } from './secrets.ts';
 
 export {
-  AuthorityMissingError,
-  AuthorityUnusableError,
+  CaMissingError,
+  CaUnusableError,
   type CertificateDeps,
   type CertificateRequest,
   type EnsuredCertificate,
@@ -33,7 +40,7 @@ export {
  * A certificate's validity may exceed the requested lifetime by this much, because `notBefore` is backdated for clock
  * skew.
  */
-const LIFE_TOLERANCE_MS = 10 * 60_000;
+const LIFETIME_TOLERANCE_MS = 10 * 60_000;
 
 /**
  * Ensures that a kubernetes.io/tls Secret contains a valid certificate: the leaf in `tls.crt`, its PKCS#8 key in
@@ -48,13 +55,13 @@ export async function ensureCertificate(
   deps: CertificateDeps,
   request: CertificateRequest,
 ): Promise<EnsuredCertificate> {
-  const source = request.authority ?? (await certificateSource(deps, request));
+  const source = request.ca ?? (await certificateSource(deps, request));
   const key = { namespace: request.namespace, name: request.secretName };
   if ('issuer' in source) return ensureManagedCertificate(deps, request, source, () => readSecret(deps, key));
   const cached = deps.informers?.of(SECRETS).get(key);
   const isNew = cached === undefined && deps.informers?.isFollowing?.(request.namespace) === true;
   const live = cached ?? (isNew ? undefined : await deps.client.get(SECRETS, key));
-  return isNew ? first(deps, request, source) : renew(deps, request, source, live);
+  return isNew ? issueFirst(deps, request, source) : renew(deps, request, source, live);
 }
 
 /**
@@ -85,24 +92,24 @@ function commonNameOf(secret: Secret): string | undefined {
  * Creates a first certificate without reading the Secret. If the cache lagged and the Secret exists, it is checked as
  * usual.
  */
-async function first(
+async function issueFirst(
   deps: CertificateDeps,
   request: CertificateRequest,
-  authority: IssuingAuthority,
+  ca: IssuingCa,
 ): Promise<EnsuredCertificate> {
-  const trust = authority.bundle ?? authority.certificatePem;
-  const leaf = await issue(request, authority, deps.now());
+  const trust = ca.bundle ?? ca.certificatePem;
+  const leaf = await issue(request, ca, deps.now());
   const { object, created } = await deps.applier.createOnly(SECRETS, certificateSecret(request, leaf, trust), null);
   return created
     ? ensured(request.secretName, inspect(leaf.certificatePem), trust, true)
-    : renew(deps, request, authority, object);
+    : renew(deps, request, ca, object);
 }
 
 /** Keeps the Secret's certificate if it is valid, or else issues a new one. */
 async function renew(
   deps: CertificateDeps,
   request: CertificateRequest,
-  source: IssuingAuthority,
+  source: IssuingCa,
   live: Secret | undefined,
 ): Promise<EnsuredCertificate> {
   const trust = source.bundle ?? source.certificatePem;
@@ -130,16 +137,16 @@ function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate,
 /** Finds the CA or cert-manager issuer that the Consortium controller set up for a namespace. */
 async function certificateSource(
   deps: Pick<CertificateDeps, 'client' | 'informers'>,
-  { namespace, authorityNamespace = namespace }: CertificateRequest,
-): Promise<IssuingAuthority | { readonly issuer: IssuerRef; readonly bundle: string }> {
+  { namespace, caNamespace = namespace }: CertificateRequest,
+): Promise<IssuingCa | { readonly issuer: IssuerRef; readonly bundle: string }> {
   const key = { namespace, name: objectNames.organizationCa };
   const configMap = deps.informers?.of(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
   const issuer = configMap && issuerOf(configMap);
   if (issuer) return { issuer, bundle: configMap.data?.['ca.crt'] ?? '' };
-  const authority = issuingAuthority(await readSecret(deps, { ...key, namespace: authorityNamespace }));
-  if (authority) return authority;
-  throw new AuthorityMissingError(
-    `waiting for Secret ${authorityNamespace}/${objectNames.organizationCa}, the CA that the Consortium controller creates`,
+  const ca = issuingCa(await readSecret(deps, { ...key, namespace: caNamespace }));
+  if (ca) return ca;
+  throw new CaMissingError(
+    `waiting for Secret ${caNamespace}/${objectNames.organizationCa}, the CA that the Consortium controller creates`,
   );
 }
 
@@ -150,15 +157,15 @@ async function readSecret(deps: Pick<CertificateDeps, 'client' | 'informers'>, k
   return deps.informers?.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }
 
-async function issue(request: CertificateRequest, authority: IssuingAuthority, now: Date): Promise<IssuedCertificate> {
+async function issue(request: CertificateRequest, ca: IssuingCa, now: Date): Promise<IssuedCertificate> {
   try {
-    const leaf = await issueCertificate({ ...request, authority, now, days: lifeOf(request) });
-    knowTogether(leaf.certificatePem, leaf.keyPem, authority.certificatePem);
+    const leaf = await issueCertificate({ ...request, ca, now, days: lifetimeDays(request) });
+    rememberValidPair(leaf.certificatePem, leaf.keyPem, ca.certificatePem);
     return leaf;
   } catch (error) {
     const { namespace, secretName } = request;
     const why = error instanceof Error ? error.message : String(error);
-    throw new AuthorityUnusableError(
+    throw new CaUnusableError(
       `Secret ${namespace}/${secretName} needs a new certificate, but issuing it failed: ${why}`,
     );
   }
@@ -168,17 +175,17 @@ async function issue(request: CertificateRequest, authority: IssuingAuthority, n
 function goodLeaf(
   live: Secret | undefined,
   request: CertificateRequest,
-  authority: IssuingAuthority,
+  ca: IssuingCa,
   now: Date,
-): { pair: { certificatePem: string; keyPem: string }; facts: CertificateFacts } | undefined {
+): { pair: { certificatePem: string; keyPem: string }; facts: CertificateFields } | undefined {
   const pair = tlsPair(live);
-  if (!pair || !belongsTogether(pair.certificatePem, pair.keyPem, authority.certificatePem)) return undefined;
-  const asked = renewalRequest(request);
-  if (asked !== undefined && live?.metadata.annotations?.[RENEWED_ANNOTATION] !== asked) return undefined;
+  if (!pair || !isValidPair(pair.certificatePem, pair.keyPem, ca.certificatePem)) return undefined;
+  const requested = renewalRequest(request);
+  if (requested !== undefined && live?.metadata.annotations?.[RENEWED_ANNOTATION] !== requested) return undefined;
   const facts = inspect(pair.certificatePem);
   const lives = facts.notAfter.getTime() - facts.notBefore.getTime();
-  if (lives > lifeOf(request) * 86_400_000 + LIFE_TOLERANCE_MS) return undefined;
+  if (lives > lifetimeDays(request) * 86_400_000 + LIFETIME_TOLERANCE_MS) return undefined;
   // Issued under a fast clock.
   if (facts.notBefore > now) return undefined;
-  return needsRenewal(facts, now) || !saysExactly(facts, request) ? undefined : { pair, facts };
+  return needsRenewal(facts, now) || !matchesSubject(facts, request) ? undefined : { pair, facts };
 }

@@ -1,9 +1,9 @@
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type CertificateView, certificatesValid } from './condition.ts';
-import { type GivenCertificate, givenCertificate } from './given.ts';
-import { LIFE_ANNOTATION } from './life.ts';
+import { type UserCertificate, userCertificate } from './given.ts';
+import { LIFETIME_ANNOTATION } from './life.ts';
 import type { EnsuredCertificate } from './request.ts';
 import { secretData } from './secrets.ts';
 import { certificateStatuses } from './status.ts';
@@ -21,7 +21,7 @@ const issued = (secretName: string, end: number, renew = end * 0.6): EnsuredCert
   trusts: '',
   renewed: false,
 });
-const given = (end: number): GivenCertificate => ({ kind: 'usable', secretName: 'own-tls', notAfter: days(end) });
+const given = (end: number): UserCertificate => ({ kind: 'usable', secretName: 'own-tls', notAfter: days(end) });
 
 const view = (change: Partial<CertificateView>): CertificateView => ({
   owner: { metadata: { name: 'a', namespace: 'demo-alpha' } },
@@ -91,7 +91,7 @@ describe('condition CertificatesValid', () => {
   });
 
   it('mentions an invalid lifetime annotation', () => {
-    const owner = { metadata: { name: 'a', annotations: { [LIFE_ANNOTATION]: 'long' } } };
+    const owner = { metadata: { name: 'a', annotations: { [LIFETIME_ANNOTATION]: 'long' } } };
     expect(certificatesValid(view({ owner, certificates: [] })).message).toContain('from 5m to 365d');
   });
 
@@ -127,22 +127,22 @@ describe('status.certificates', () => {
 });
 
 describe('a user-provided certificate', () => {
-  let authority: Authority;
+  let ca: Ca;
   const secret = (data: Record<string, string>): Secret => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'own-tls' },
     data: secretData(data),
   });
-  const issue = () => issueCertificate({ authority, commonName: 'db', usages: ['client'], now, days: 30 });
+  const issue = () => issueCertificate({ ca, commonName: 'db', usages: ['client'], now, days: 30 });
 
   beforeAll(async () => {
-    authority = await createAuthority({ commonName: 'own', now, days: 365 });
+    ca = await createCa({ commonName: 'own', now, days: 365 });
   });
 
   it('is read with its expiry time', async () => {
     const { certificatePem, keyPem } = await issue();
-    expect(givenCertificate('own-tls', secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }))).toEqual({
+    expect(userCertificate('own-tls', secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }))).toEqual({
       kind: 'usable',
       secretName: 'own-tls',
       notAfter: days(30),
@@ -154,7 +154,7 @@ describe('a user-provided certificate', () => {
     const own = secret({ 'tls.crt': certificatePem, 'tls.key': keyPem });
     const owner = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'DatabaseRole', name: 'payloads-app', uid: '1' };
     own.metadata.ownerReferences = [owner];
-    expect(givenCertificate('own-tls', own)).toMatchObject({ kind: 'usable', renewed: true });
+    expect(userCertificate('own-tls', own)).toMatchObject({ kind: 'usable', renewed: true });
   });
 
   it.each<[string, (one: string, other: string) => Secret | undefined, string]>([
@@ -169,7 +169,7 @@ describe('a user-provided certificate', () => {
     ['has an invalid key', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'tls.key.*PEM key'],
   ])('that %s is reported without quoting its content', async (_, of, message) => {
     const [{ certificatePem }, { keyPem }] = [await issue(), await issue()];
-    const read = givenCertificate('own-tls', of(certificatePem, keyPem));
+    const read = userCertificate('own-tls', of(certificatePem, keyPem));
     expect(read).toMatchObject({ kind: 'unusable', message: expect.stringMatching(message) });
     expect(JSON.stringify(read)).not.toContain('hunter2');
   });

@@ -1,7 +1,7 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
-import type { GivenCertificate } from './given.ts';
-import { askedLife } from './life.ts';
+import type { UserCertificate } from './given.ts';
+import { requestedLifetime } from './life.ts';
 import type { EnsuredCertificate } from './request.ts';
 import { type CertificateStatus, certificateEntries } from './status.ts';
 
@@ -26,7 +26,7 @@ export interface CertificateView {
   /** The certificates ensured in this reconcile. Undefined if that step was skipped or failed. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
   /** User-provided certificates. */
-  readonly given?: readonly GivenCertificate[] | undefined;
+  readonly given?: readonly UserCertificate[] | undefined;
   /** The previous `status.certificates`. */
   readonly known?: readonly CertificateStatus[] | undefined;
   /** Why the certificates could not be ensured. */
@@ -38,7 +38,7 @@ const OVERDUE_MS = 6 * 3_600_000;
 const DAY_MS = 86_400_000;
 
 /** Warning period before a user-provided certificate expires. CloudNativePG renews its own seven days before expiry. */
-function warningMs(given: GivenCertificate | undefined): number {
+function warningMs(given: UserCertificate | undefined): number {
   return given?.kind === 'usable' && given.renewed ? 6 * DAY_MS : 21 * DAY_MS;
 }
 
@@ -49,35 +49,39 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
     one.kind === 'unusable' ? [`${at(view, one.secretName)} ${one.message}`] : [],
   );
   if (broken.length > 0)
-    return told('False', 'CertificateInvalid', `${broken.join('. ')}. Provide a valid certificate and key.`);
+    return condition('False', 'CertificateInvalid', `${broken.join('. ')}. Provide a valid certificate and key.`);
   const entries = certificateEntries(view.certificates, given, view.known) ?? [];
   const expired = entries.filter(({ notAfter }) => Date.parse(notAfter) <= view.now.getTime());
   if (expired.length > 0) {
-    const why = problem === undefined ? bringAnother(expired) : `${problem}.`;
-    return told('False', 'CertificateExpired', `Expired: ${named(view, expired)}. ${why}`);
+    const why = problem === undefined ? renewalAdvice(expired) : `${problem}.`;
+    return condition('False', 'CertificateExpired', `Expired: ${named(view, expired)}. ${why}`);
   }
-  if (problem !== undefined) return told('False', 'CertificateNotReady', `${problem}.`);
+  if (problem !== undefined) return condition('False', 'CertificateNotReady', `${problem}.`);
   const expiring = entries.filter((entry) => isExpiring(entry, view));
   if (expiring.length > 0) {
-    return told('True', 'CertificateExpiring', `Expiring soon: ${named(view, expiring)}. ${bringAnother(expiring)}`);
+    return condition(
+      'True',
+      'CertificateExpiring',
+      `Expiring soon: ${named(view, expiring)}. ${renewalAdvice(expiring)}`,
+    );
   }
-  const life = askedLife(view.owner);
+  const life = requestedLifetime(view.owner);
   const note = life.kind === 'invalid' ? ` However, ${life.message}.` : '';
-  return told(
+  return condition(
     'True',
     'CertificatesValid',
     `${entries.length > 0 ? 'Every certificate is valid.' : 'This resource has no certificates.'}${note}`,
   );
 }
 
-function told(status: 'True' | 'False', reason: CertificateReason, message: string) {
+function condition(status: 'True' | 'False', reason: CertificateReason, message: string) {
   return { type: 'CertificatesValid', status, reason: certificateReasons[reason], message };
 }
 
 function isExpiring({ name, notAfter, renewAt }: CertificateStatus, { now, given }: CertificateView): boolean {
   if (renewAt !== undefined) return Date.parse(renewAt) + OVERDUE_MS < now.getTime();
-  const brought = given?.find(({ secretName }) => secretName === name);
-  return Date.parse(notAfter) - warningMs(brought) < now.getTime();
+  const provided = given?.find(({ secretName }) => secretName === name);
+  return Date.parse(notAfter) - warningMs(provided) < now.getTime();
 }
 
 function named(view: CertificateView, entries: readonly CertificateStatus[]): string {
@@ -88,7 +92,7 @@ function at({ owner }: CertificateView, secretName: string): string {
   return `Secret ${owner.metadata.namespace}/${secretName}`;
 }
 
-function bringAnother(entries: readonly CertificateStatus[]): string {
+function renewalAdvice(entries: readonly CertificateStatus[]): string {
   return entries.some(({ renewAt }) => renewAt === undefined)
     ? 'The operator does not renew user-provided certificates. Replace the certificate in the Secret.'
     : 'Renewal is overdue. See the operator log.';

@@ -2,26 +2,26 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
-import { authorityState } from './authority.ts';
+import { caState } from './authority.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
 import { certificatesValid } from './condition.ts';
-import { givenCertificate } from './given.ts';
+import { userCertificate } from './given.ts';
 import { inspect } from './inspect.ts';
-import { ensureOperatorAuthority } from './operator-authority.ts';
+import { ensureOperatorCa } from './operator-authority.ts';
 import { takeRotationStep } from './rotate.ts';
 import { decideRotation, type RotationView } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';
 
 const now = new Date();
 const fast = new Date(now.getTime() + 30.5 * 86_400_000);
-const authorityAt = (time: Date, days = 3650) => createAuthority({ commonName: 'ca', now: time, days });
-const leafOf = (authority: Authority, time: Date) =>
+const caAt = (time: Date, days = 3650) => createCa({ commonName: 'ca', now: time, days });
+const leafOf = (issuer: Ca, time: Date) =>
   issueCertificate({
-    authority,
+    ca: issuer,
     now: time,
     days: 90,
     commonName: 'localhost',
@@ -64,7 +64,7 @@ function cluster(time: Date) {
 }
 
 /** @returns the error code of a real TLS handshake, or `ok` */
-async function handshake(leaf: Authority, ca: string): Promise<string> {
+async function handshake(leaf: Ca, ca: string): Promise<string> {
   const server = createServer({ cert: leaf.certificatePem, key: leaf.keyPem }, (socket) => socket.end());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect({
@@ -85,19 +85,19 @@ async function handshake(leaf: Authority, ca: string): Promise<string> {
 describe('after a fast clock is corrected', () => {
   it("the operator's CA and client certificate are valid after one reconcile, and then left alone", async () => {
     const deps = cluster(fast);
-    await ensureOperatorAuthority(deps as never);
+    await ensureOperatorCa(deps as never);
     deps.time = now;
-    const { caPem } = await ensureOperatorAuthority(deps as never);
+    const { caPem } = await ensureOperatorCa(deps as never);
     const client = deps.secrets.get(objectNames.operatorClientTls);
     for (const pem of [caPem, secretText(client, 'tls.crt')!, secretText(client, 'ca.crt')!])
       expect(inspect(pem).notBefore.getTime()).toBeLessThan(now.getTime());
     const { writes } = deps;
-    await ensureOperatorAuthority(deps as never);
+    await ensureOperatorCa(deps as never);
     expect(deps.writes).toBe(writes);
   });
 
   it.each(['tls', 'next'])('the CA in %s.crt keeps its key and name, so what it issued stays trusted', async (slot) => {
-    const [good, early] = [await authorityAt(now), await authorityAt(fast)];
+    const [good, early] = [await caAt(now), await caAt(fast)];
     const leaf = await leafOf(early, now);
     expect(await handshake(leaf, early.certificatePem)).toBe('CERT_NOT_YET_VALID');
     const secret = secretOf({
@@ -108,30 +108,30 @@ describe('after a fast clock is corrected', () => {
     });
     const deps = cluster(now);
     deps.secrets.set('ca', secret);
-    const stepped = await takeRotationStep(deps as never, secret, decide(authorityState(secret)!), 'ca');
+    const stepped = await takeRotationStep(deps as never, secret, decide(caState(secret)!), 'ca');
     const corrected = secretText(stepped, `${slot}.crt`)!;
     expect(await handshake(leaf, corrected)).toBe('ok');
     expect(secretText(stepped, `${slot}.key`)).toBe(early.keyPem);
     expect(inspect(corrected).notAfter).toEqual(inspect(early.certificatePem).notAfter);
-    expect(decide(authorityState(stepped!)!).kind).toBe(slot === 'tls' ? 'rest' : 'markTrusted');
+    expect(decide(caState(stepped!)!).kind).toBe(slot === 'tls' ? 'rest' : 'markTrusted');
   });
 
   it('a CA that the operator did not create is left alone', async () => {
-    expect(decide({ current: (await authorityAt(fast, 365.25)).certificatePem }).kind).toBe('rest');
+    expect(decide({ current: (await caAt(fast, 365.25)).certificatePem }).kind).toBe('rest');
   });
 
   it('a rotation does not wait for times in the future', async () => {
-    const [current, other] = [(await authorityAt(now)).certificatePem, (await authorityAt(now)).certificatePem];
+    const [current, other] = [(await caAt(now)).certificatePem, (await caAt(now)).certificatePem];
     expect(decide({ current, next: other, trustedSince: fast }).kind).toBe('markTrusted');
     expect(decide({ current, previous: other, unusedSince: fast }).kind).toBe('markUnused');
   });
 });
 
 it("a user's certificate that is not yet valid is reported", async () => {
-  const { certificatePem, keyPem } = await leafOf(await authorityAt(now), fast);
+  const { certificatePem, keyPem } = await leafOf(await caAt(now), fast);
   const secret = secretOf({ 'tls.crt': certificatePem, 'tls.key': keyPem });
   const conditionAt = (time: Date) =>
-    certificatesValid({ owner: secret, now: time, given: [givenCertificate('own-tls', secret, time)] });
+    certificatesValid({ owner: secret, now: time, given: [userCertificate('own-tls', secret, time)] });
   expect(conditionAt(now)).toMatchObject({
     status: 'False',
     reason: 'CertificateInvalid',
@@ -141,7 +141,7 @@ it("a user's certificate that is not yet valid is reported", async () => {
 });
 
 it("cert-manager's certificate that is not yet valid is reported", async () => {
-  const { certificatePem, keyPem } = await leafOf(await authorityAt(now), fast);
+  const { certificatePem, keyPem } = await leafOf(await caAt(now), fast);
   const names = { commonName: 'localhost', dnsNames: ['localhost'], usages: ['server'] } as const;
   const request = { namespace: 'ns', secretName: 'tls', labels: {}, ...names };
   const source = { issuer: { name: 'issuer', kind: 'Issuer', group: 'cert-manager.io' }, bundle: '' } as const;

@@ -5,7 +5,7 @@ import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { tlsPair } from './secrets.ts';
 
 /** A certificate from a user's Secret, without its key. The operator neither issues nor replaces it. */
-export type GivenCertificate =
+export type UserCertificate =
   | {
       readonly kind: 'usable';
       readonly secretName: string;
@@ -19,8 +19,8 @@ export type GivenCertificate =
  * Reads the certificate in a user's Secret. Error messages never quote the Secret.
  * @param now if given, a certificate that is not yet valid is unusable
  */
-export function givenCertificate(secretName: string, secret: Secret | undefined, now?: Date): GivenCertificate {
-  const unusable = (message: string): GivenCertificate => ({ kind: 'unusable', secretName, message });
+export function userCertificate(secretName: string, secret: Secret | undefined, now?: Date): UserCertificate {
+  const unusable = (message: string): UserCertificate => ({ kind: 'unusable', secretName, message });
   if (!secret) return unusable('does not exist');
   const pair = tlsPair(secret);
   if (!pair) return unusable('is missing tls.crt or tls.key');

@@ -4,7 +4,7 @@ import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { CERTIFICATE_ANNOTATION, PROBE } from './annotations.ts';
+import { CERTIFICATE_ANNOTATION, ISSUER_PROBE_NAME } from './annotations.ts';
 import { inspect, issuedBy } from './inspect.ts';
 import { isOfBackup, secretText } from './secrets.ts';
 
@@ -14,7 +14,7 @@ type GatherDeps = Pick<ControllerDeps, 'informers'>;
  * Lists the Secrets with a certificate from the previous CA, and the pods that still use a certificate they read at
  * startup.
  */
-export function holding(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
+export function objectsUsingCa(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
   const shown = leaves(deps, namespaces);
   const old = shown.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
   const fingerprints = new Set(
@@ -43,12 +43,12 @@ export function leaves(deps: GatherDeps, namespaces: readonly string[]): Secret[
     .flatMap((namespace) => deps.informers.of(SECRETS).list(namespace))
     .filter(
       ({ type, metadata }) =>
-        type === 'kubernetes.io/tls' && ![objectNames.organizationCa, PROBE].includes(metadata.name),
+        type === 'kubernetes.io/tls' && ![objectNames.organizationCa, ISSUER_PROBE_NAME].includes(metadata.name),
     )
-    .filter((secret) => !isOfBackup(secret) || isBeingMade(deps, secret));
+    .filter((secret) => !isOfBackup(secret) || isBackupRunning(deps, secret));
 }
 
-function isBeingMade(deps: GatherDeps, { metadata }: Secret): boolean {
+function isBackupRunning(deps: GatherDeps, { metadata }: Secret): boolean {
   const backup = metadata.labels?.[labels.instance];
   return pods(deps, metadata.namespace!).some(
     (pod) => isOfBackup(pod) && pod.metadata.labels?.[labels.instance] === backup,

@@ -13,7 +13,7 @@ import {
 import { normalAddress } from '@quorum-operator/common/formats/x509-encode.ts';
 
 /** The fields of a certificate, not verified. */
-export interface CertificateFacts {
+export interface CertificateFields {
   readonly commonName: string;
   /** `CN=…`, parts in the certificate's order, separated by a comma and a space. */
   readonly issuer: string;
@@ -37,9 +37,9 @@ const RENEW_AFTER = 0.6;
  * Parses the first certificate of a PEM text. Memoized, because every reconcile inspects the same few certificates.
  * @throws Error if the text contains no certificate
  */
-export const inspect: (pem: string) => CertificateFacts = memoize(readCertificate);
+export const inspect: (pem: string) => CertificateFields = memoize(readCertificate);
 
-function readCertificate(pem: string): CertificateFacts {
+function readCertificate(pem: string): CertificateFields {
   const certificate = new NodeCertificate(firstCertificate(pem));
   // Node.js provides names only as escaped text.
   const decoded = new X509Certificate(new Uint8Array(certificate.raw));
@@ -65,12 +65,12 @@ function readCertificate(pem: string): CertificateFacts {
   };
 }
 
-export function renewalTime(certificate: Pick<CertificateFacts, 'notBefore' | 'notAfter'>): Date {
+export function renewalTime(certificate: Pick<CertificateFields, 'notBefore' | 'notAfter'>): Date {
   const [start, end] = [certificate.notBefore.getTime(), certificate.notAfter.getTime()];
   return new Date(start + (end - start) * RENEW_AFTER);
 }
 
-export function needsRenewal(certificate: Pick<CertificateFacts, 'notBefore' | 'notAfter'>, now: Date): boolean {
+export function needsRenewal(certificate: Pick<CertificateFields, 'notBefore' | 'notAfter'>, now: Date): boolean {
   return now >= renewalTime(certificate);
 }
 
@@ -83,7 +83,7 @@ export function secondsUntil(time: Date, now: Date): number {
  * Whether a certificate has exactly the requested names, addresses, URIs and usages, in any order, and the requested
  * key type.
  */
-export function saysExactly(facts: CertificateFacts, subject: CertificateSubject): boolean {
+export function matchesSubject(facts: CertificateFields, subject: CertificateSubject): boolean {
   return (
     facts.commonName === subject.commonName &&
     same(
@@ -101,23 +101,21 @@ export function saysExactly(facts: CertificateFacts, subject: CertificateSubject
  * Whether the first certificate of `caPem` signed the first certificate of `leafPem`, and the key matches the leaf.
  * Memoized.
  */
-export function belongsTogether(leafPem: string, keyPem: string, authorityPem: string): boolean {
-  return checkTogether(JSON.stringify([leafPem, keyPem, authorityPem]));
+export function isValidPair(leafPem: string, keyPem: string, caPem: string): boolean {
+  return checkPair(JSON.stringify([leafPem, keyPem, caPem]));
 }
 
 /** Seeds the cache of `isValidPair` with a leaf that was just issued, to skip its verification. */
-export function knowTogether(leafPem: string, keyPem: string, authorityPem: string): void {
-  checkTogether.know(JSON.stringify([leafPem, keyPem, authorityPem]), true);
+export function rememberValidPair(leafPem: string, keyPem: string, caPem: string): void {
+  checkPair.seed(JSON.stringify([leafPem, keyPem, caPem]), true);
 }
 
-const checkTogether = memoize((texts) => {
-  const [leafPem, keyPem, authorityPem] = JSON.parse(texts) as [string, string, string];
+const checkPair = memoize((texts) => {
+  const [leafPem, keyPem, caPem] = JSON.parse(texts) as [string, string, string];
   try {
     const leaf = new NodeCertificate(firstCertificate(leafPem));
-    const authority = new NodeCertificate(firstCertificate(authorityPem));
-    return (
-      leaf.checkIssued(authority) && leaf.verify(authority.publicKey) && leaf.checkPrivateKey(createPrivateKey(keyPem))
-    );
+    const ca = new NodeCertificate(firstCertificate(caPem));
+    return leaf.checkIssued(ca) && leaf.verify(ca.publicKey) && leaf.checkPrivateKey(createPrivateKey(keyPem));
   } catch {
     return false;
   }
@@ -139,11 +137,11 @@ export function shortFingerprint(pem: string): string {
 }
 
 /** Whether the first certificate of `caPem` signed the first certificate of `leafPem`. */
-export function issuedBy(leafPem: string, authorityPem: string): boolean {
+export function issuedBy(leafPem: string, caPem: string): boolean {
   try {
     const leaf = new NodeCertificate(firstCertificate(leafPem));
-    const authority = new NodeCertificate(firstCertificate(authorityPem));
-    return leaf.checkIssued(authority) && leaf.verify(authority.publicKey);
+    const ca = new NodeCertificate(firstCertificate(caPem));
+    return leaf.checkIssued(ca) && leaf.verify(ca.publicKey);
   } catch {
     return false;
   }

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
-import { askedLife, LIFE_ANNOTATION } from './life.ts';
+import { LIFETIME_ANNOTATION, requestedLifetime } from './life.ts';
 
-const asked = (text?: string) =>
-  askedLife({ metadata: { name: 'a', ...(text === undefined ? {} : { annotations: { [LIFE_ANNOTATION]: text } }) } });
+const requested = (text?: string) =>
+  requestedLifetime({
+    metadata: { name: 'a', ...(text === undefined ? {} : { annotations: { [LIFETIME_ANNOTATION]: text } }) },
+  });
 
 it.each([
   ['5m', 300 / 86_400],
@@ -10,17 +12,17 @@ it.each([
   ['30d', 30],
   ['365d', 365],
 ])('accepts the lifetime %s', (text, days) => {
-  expect(asked(text)).toEqual({ kind: 'days', days });
+  expect(requested(text)).toEqual({ kind: 'days', days });
 });
 
 it('uses the default lifetime when the annotation is missing or empty', () => {
-  expect(asked()).toEqual({ kind: 'default' });
-  expect(asked('')).toEqual({ kind: 'default' });
+  expect(requested()).toEqual({ kind: 'default' });
+  expect(requested('')).toEqual({ kind: 'default' });
 });
 
 it.each(['4m', '366d', '1', 'h', '-1h', '1.5h', '1w', '99999999h'])(
   'refuses %s and states the allowed range',
   (text) => {
-    expect(asked(text)).toMatchObject({ kind: 'invalid', message: expect.stringContaining('from 5m to 365d') });
+    expect(requested(text)).toMatchObject({ kind: 'invalid', message: expect.stringContaining('from 5m to 365d') });
   },
 );

@@ -5,7 +5,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
  * Annotation on a QuorumNode, TesseraNode or HsmSigner: the lifetime of its hot-reloaded certificates, such as `24h`.
  * It does not apply to certificates that are read only at startup, because each renewal of those restarts the pod.
  */
-export const LIFE_ANNOTATION = `${GROUP}/certificate-life`;
+export const LIFETIME_ANNOTATION = `${GROUP}/certificate-life`;
 
 /** Default lifetime of a leaf certificate. */
 const DEFAULT_DAYS = 90;
@@ -16,27 +16,27 @@ const UNITS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: DAY_SECOND
 const SHORTEST_SECONDS = 300;
 const LONGEST_SECONDS = 365 * DAY_SECONDS;
 
-export type AskedLife =
+export type RequestedLifetime =
   | { readonly kind: 'default' }
   | { readonly kind: 'days'; readonly days: number }
   /** `message` describes the problem with the annotation. */
   | { readonly kind: 'invalid'; readonly message: string };
 
 /** Parses the lifetime annotation of a certificate's owner. */
-export function askedLife(owner: Pick<KubeObject, 'metadata'> | undefined): AskedLife {
-  const text = owner?.metadata.annotations?.[LIFE_ANNOTATION];
+export function requestedLifetime(owner: Pick<KubeObject, 'metadata'> | undefined): RequestedLifetime {
+  const text = owner?.metadata.annotations?.[LIFETIME_ANNOTATION];
   if (text === undefined || text === '') return { kind: 'default' };
   const match = /^([0-9]{1,6})([mhd])$/.exec(text);
   const seconds = match ? Number(match[1]) * UNITS[match[2]!]! : Number.NaN;
   if (seconds >= SHORTEST_SECONDS && seconds <= LONGEST_SECONDS) return { kind: 'days', days: seconds / DAY_SECONDS };
-  const message = `annotation ${LIFE_ANNOTATION} is ${JSON.stringify(text.slice(0, 32))}. Set a lifetime from 5m to 365d, such as 24h or 30d. Until then, certificates are valid for ${DEFAULT_DAYS} days`;
+  const message = `annotation ${LIFETIME_ANNOTATION} is ${JSON.stringify(text.slice(0, 32))}. Set a lifetime from 5m to 365d, such as 24h or 30d. Until then, certificates are valid for ${DEFAULT_DAYS} days`;
   return { kind: 'invalid', message };
 }
 
 /**
  * Returns a new certificate's lifetime in days: from the request, or else the owner's annotation, or else the default.
  */
-export function lifeOf({
+export function lifetimeDays({
   days,
   owner,
 }: {
@@ -44,6 +44,6 @@ export function lifeOf({
   readonly owner?: KubeObject | undefined;
 }): number {
   if (days !== undefined) return days;
-  const asked = askedLife(owner);
-  return asked.kind === 'days' ? asked.days : DEFAULT_DAYS;
+  const requested = requestedLifetime(owner);
+  return requested.kind === 'days' ? requested.days : DEFAULT_DAYS;
 }

@@ -1,22 +1,22 @@
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { labels, MANAGED_BY, OPERATOR_URI, objectNames } from '@quorum-operator/common/base/names.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
 import { manifest } from '../workload/manifest.ts';
-import { type AuthorityState, authorityState, issuingAuthority } from './authority.ts';
+import { type CaState, caState, issuingCa } from './authority.ts';
 import { type CertificateDeps, type EnsuredCertificate, ensureCertificate } from './certificate.ts';
 import { certificatesOf, inspect, issuedBy } from './inspect.ts';
-import { AUTHORITY_DAYS, takeRotationStep } from './rotate.ts';
+import { CA_DAYS, takeRotationStep } from './rotate.ts';
 import { decideRotation, type RotationDecision, type RotationView } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';
 
 const COMMON_NAME = 'quorum-operator CA';
 
-export interface OperatorAuthority {
+export interface OperatorCa {
   /** PEM bundle that gateways trust in addition to their organization's CA, with the issuing CA first. */
   readonly caPem: string;
   readonly caNotAfter: string;
@@ -26,7 +26,7 @@ export interface OperatorAuthority {
   readonly renewAt: Date;
 }
 
-export interface OperatorAuthorityDeps extends CertificateDeps {
+export interface OperatorCaDeps extends CertificateDeps {
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
   readonly config: { readonly namespace: string; readonly trustSpreadSeconds: number };
   readonly informers?:
@@ -35,7 +35,7 @@ export interface OperatorAuthorityDeps extends CertificateDeps {
 }
 
 /** Requeue delay for a rotation that is waiting on other objects. */
-const LOOK_AGAIN_MS = 30_000;
+const REQUEUE_MS = 30_000;
 
 /**
  * Ensures the operator's CA and client certificate, both in the operator's namespace.
@@ -44,43 +44,43 @@ const LOOK_AGAIN_MS = 30_000;
  * Secret is deleted, a new CA is created: only trust depends on it, and ConfigMap `operator-ca` in each organization's
  * namespace distributes that.
  */
-export async function ensureOperatorAuthority(deps: OperatorAuthorityDeps): Promise<OperatorAuthority> {
+export async function ensureOperatorCa(deps: OperatorCaDeps): Promise<OperatorCa> {
   const { namespace } = deps.config;
   const name = objectNames.operatorCaSecret;
   const live = await deps.client.get(SECRETS, { namespace, name });
-  const found = live ?? (await createOperatorAuthority(deps, namespace, name));
-  const state = authorityState(found);
+  const found = live ?? (await createOperatorCa(deps, namespace, name));
+  const state = caState(found);
   if (!state)
     throw new Error(
       `Secret ${namespace}/${name} has no tls.crt or tls.key. Restore it, or delete it so that the operator creates a new CA`,
     );
   const decision = decideRotation(await rotationView(deps, state));
   const stepped = await takeRotationStep(deps, found, decision, COMMON_NAME);
-  const authority = issuingAuthority(stepped ?? found)!;
+  const ca = issuingCa(stepped ?? found)!;
   const client = await ensureCertificate(deps, {
     namespace,
     secretName: objectNames.operatorClientTls,
     labels: { [labels.managedBy]: MANAGED_BY },
-    authority,
+    ca,
     commonName: 'quorum-operator',
     uris: [OPERATOR_URI],
     usages: ['client'],
   });
-  const due = [client.renewAt.getTime(), stepped ? deps.now().getTime() : lookAt(decision, deps.now())];
+  const due = [client.renewAt.getTime(), stepped ? deps.now().getTime() : nextCheckAt(decision, deps.now())];
   return {
-    caPem: authority.bundle ?? authority.certificatePem,
-    caNotAfter: `${inspect(authority.certificatePem).notAfter.toISOString().slice(0, 19)}Z`,
+    caPem: ca.bundle ?? ca.certificatePem,
+    caNotAfter: `${inspect(ca.certificatePem).notAfter.toISOString().slice(0, 19)}Z`,
     client,
     renewAt: new Date(Math.min(...due)),
   };
 }
 
-function lookAt(decision: RotationDecision, now: Date): number {
+function nextCheckAt(decision: RotationDecision, now: Date): number {
   const at = 'at' in decision ? decision.at : undefined;
-  return at?.getTime() ?? now.getTime() + LOOK_AGAIN_MS;
+  return at?.getTime() ?? now.getTime() + REQUEUE_MS;
 }
 
-async function rotationView(deps: OperatorAuthorityDeps, state: AuthorityState): Promise<RotationView> {
+async function rotationView(deps: OperatorCaDeps, state: CaState): Promise<RotationView> {
   const { namespace, trustSpreadSeconds } = deps.config;
   const clientKey = { namespace, name: objectNames.operatorClientTls };
   const client = state.previous ? await deps.client.get(SECRETS, clientKey) : undefined;
@@ -99,7 +99,7 @@ async function rotationView(deps: OperatorAuthorityDeps, state: AuthorityState):
  * Lists the `operator-ca` ConfigMaps that lack a CA, across all Consortiums. A ConfigMap that is not cached counts as
  * lacking it, because the operator may have just started or the Consortium may be suspended.
  */
-function untrustingConfigMaps({ informers, config }: OperatorAuthorityDeps, pem: string): string[] {
+function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string): string[] {
   if (!informers) return [];
   // A Consortium's status names the operator CA that its gateways trust.
   const own = `${config.namespace}/${objectNames.operatorCaSecret}`;
@@ -118,13 +118,13 @@ function untrustingConfigMaps({ informers, config }: OperatorAuthorityDeps, pem:
   });
 }
 
-async function createOperatorAuthority(deps: OperatorAuthorityDeps, namespace: string, name: string): Promise<Secret> {
-  const authority = await createAuthority({ commonName: COMMON_NAME, now: deps.now(), days: AUTHORITY_DAYS });
+async function createOperatorCa(deps: OperatorCaDeps, namespace: string, name: string): Promise<Secret> {
+  const ca = await createCa({ commonName: COMMON_NAME, now: deps.now(), days: CA_DAYS });
   const secret = manifest(
     { apiVersion: 'v1', kind: 'Secret', name, namespace, labels: { [labels.managedBy]: MANAGED_BY } },
     {
       type: 'kubernetes.io/tls',
-      data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
+      data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }),
     },
   );
   // If another replica created the Secret first, its CA is returned.

@@ -4,8 +4,8 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
-import type { IssuingAuthority } from './authority.ts';
-import { type CertificateFacts, certificatesOf, renewalTime, shortFingerprint } from './inspect.ts';
+import type { IssuingCa } from './authority.ts';
+import { type CertificateFields, certificatesOf, renewalTime, shortFingerprint } from './inspect.ts';
 
 /** Annotation on a QuorumNode, TesseraNode or HsmSigner. Any new value reissues its certificates. */
 export const RENEW_ANNOTATION = `${GROUP}/renew-certificates`;
@@ -33,9 +33,9 @@ export interface CertificateRequest extends CertificateSubject {
   /** Owner of the Secret, for garbage collection. Unlike a key, a certificate can always be reissued. */
   readonly owner?: KubeObject | undefined;
   /** Namespace of Secret `organization-ca`, if it differs from `namespace`, as for a Tessera in its own namespace. */
-  readonly authorityNamespace?: string | undefined;
+  readonly caNamespace?: string | undefined;
   /** Defaults to the organization's CA in Secret `organization-ca`, or its cert-manager issuer. */
-  readonly authority?: IssuingAuthority | undefined;
+  readonly ca?: IssuingCa | undefined;
   /** Lifetime. Defaults to the owner's LIFETIME_ANNOTATION, or else 90. */
   readonly days?: number | undefined;
 }
@@ -55,12 +55,12 @@ export interface EnsuredCertificate {
 }
 
 /** The namespace has no CA yet. The Consortium controller creates it, so callers wait and do not stall. */
-export class AuthorityMissingError extends Error {
+export class CaMissingError extends Error {
   override readonly name = 'AuthorityMissingError';
 }
 
 /** The CA exists but is damaged or expired. Existing certificates work until they expire. */
-export class AuthorityUnusableError extends AuthorityMissingError {}
+export class CaUnusableError extends CaMissingError {}
 
 /** Returns the value of the owner's renewal annotation. */
 export function renewalRequest({ owner }: Pick<CertificateRequest, 'owner'>): string | undefined {
@@ -73,7 +73,7 @@ export function renewalRequest({ owner }: Pick<CertificateRequest, 'owner'>): st
  */
 export function ensured(
   secretName: string,
-  facts: CertificateFacts,
+  facts: CertificateFields,
   trust: string,
   renewed: boolean,
   renewAt: Date = renewalTime(facts),

@@ -1,14 +1,14 @@
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
-import { type AuthorityChange, authorityPatch } from './authority.ts';
+import { type CaChange, caPatch } from './authority.ts';
 import type { RotationDecision } from './rotation.ts';
 
 /** Lifetime of a CA: ten years. */
-export const AUTHORITY_DAYS = 3650;
+export const CA_DAYS = 3650;
 
 /**
  * Performs one step of a CA rotation as a single write to the CA's Secret, guarded by its resource version.
@@ -23,22 +23,18 @@ export async function takeRotationStep(
   const change = await changeOf(decision, commonName, deps.now());
   if (!change) return undefined;
   try {
-    return await deps.client.patch(SECRETS, keyOf(secret), authorityPatch(secret, change));
+    return await deps.client.patch(SECRETS, keyOf(secret), caPatch(secret, change));
   } catch (error) {
     if (error instanceof KubeApiError && error.isConflict) return undefined;
     throw error;
   }
 }
 
-async function changeOf(
-  decision: RotationDecision,
-  commonName: string,
-  now: Date,
-): Promise<AuthorityChange | undefined> {
+async function changeOf(decision: RotationDecision, commonName: string, now: Date): Promise<CaChange | undefined> {
   switch (decision.kind) {
     case 'begin': {
-      const authority = await createAuthority({ commonName, unit: unitOf(now), now, days: AUTHORITY_DAYS });
-      return { kind: 'begin', authority };
+      const ca = await createCa({ commonName, unit: unitOf(now), now, days: CA_DAYS });
+      return { kind: 'begin', ca };
     }
     case 'backdate':
       return { kind: 'backdate', at: now };

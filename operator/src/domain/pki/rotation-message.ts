@@ -1,7 +1,7 @@
 import type { RotationDecision } from './rotation.ts';
 
 /** Number of items that a message names. */
-const NAMED = 3;
+const MAX_NAMES = 3;
 
 /**
  * Describes the progress of a CA rotation, or returns undefined if there is none.
@@ -38,8 +38,8 @@ const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> 
 
 /** Joins the first few items of a list and counts the rest. */
 export function named(who: readonly string[]): string {
-  const more = who.length > NAMED ? ` and ${who.length - NAMED} more` : '';
-  return `${who.slice(0, NAMED).join(', ')}${more}`;
+  const more = who.length > MAX_NAMES ? ` and ${who.length - MAX_NAMES} more` : '';
+  return `${who.slice(0, MAX_NAMES).join(', ')}${more}`;
 }
 
 function seconds(at: Date): string {

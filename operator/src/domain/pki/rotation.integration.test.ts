@@ -1,20 +1,9 @@
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type Server, type TLSSocket } from 'node:tls';
-import {
-  type Authority,
-  createAuthority,
-  type IssuedCertificate,
-  issueCertificate,
-} from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  type AuthorityState,
-  authorityPatch,
-  authorityState,
-  issuingAuthority,
-  stableTrustBundle,
-} from './authority.ts';
+import { type CaState, caPatch, caState, issuingCa, stableTrustBundle } from './authority.ts';
 import { certificatesOf, shortFingerprint } from './inspect.ts';
 import { decideRotation, type RotationDecision, type RotationView } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';
@@ -23,16 +12,16 @@ const start = new Date(Math.floor(Date.now() / 1000) * 1000);
 const minute = 60_000;
 const later = (ms: number) => new Date(start.getTime() + ms);
 
-let old: Authority;
-let fresh: Authority;
+let old: Ca;
+let fresh: Ca;
 
 beforeAll(async () => {
   const make = (unit?: string) =>
-    createAuthority({ commonName: 'demo/alpha', now: start, days: 3650, ...(unit ? { unit } : {}) });
+    createCa({ commonName: 'demo/alpha', now: start, days: 3650, ...(unit ? { unit } : {}) });
   [old, fresh] = await Promise.all([make(), make('since now')]);
 });
 
-const view = (state: Partial<AuthorityState>, change: Partial<RotationView> = {}): RotationView => ({
+const view = (state: Partial<CaState>, change: Partial<RotationView> = {}): RotationView => ({
   state: { current: old.certificatePem, ...state },
   now: start,
   spreadMs: 10 * minute,
@@ -162,9 +151,9 @@ async function handshake(
 }
 
 describe('during a CA rotation', () => {
-  const leafOf = (authority: Authority) =>
+  const leafOf = (ca: Ca) =>
     issueCertificate({
-      authority,
+      ca,
       now: new Date(),
       days: 1,
       commonName: 'leaf',
@@ -180,18 +169,18 @@ describe('during a CA rotation', () => {
       data: secretData({ 'tls.crt': old.certificatePem, 'tls.key': old.keyPem }),
     };
     const changes = [
-      { kind: 'begin', authority: fresh },
+      { kind: 'begin', ca: fresh },
       { kind: 'markTrusted', at: start },
       { kind: 'switch' },
       { kind: 'markUnused', at: start },
       { kind: 'finish' },
     ] as const;
-    const first = issuingAuthority(secret)!;
+    const first = issuingCa(secret)!;
     let sides = [{ leaf: await leafOf(first), trust: first.bundle! }];
     for (const change of changes) {
-      secret = merged(secret, authorityPatch(secret, change));
-      const authority = issuingAuthority(secret)!;
-      const current = { leaf: await leafOf(authority), trust: authority.bundle! };
+      secret = merged(secret, caPatch(secret, change));
+      const ca = issuingCa(secret)!;
+      const current = { leaf: await leafOf(ca), trust: ca.bundle! };
       // One side has applied this step and the other has not. The last step waits until no side is behind.
       const behind = change.kind === 'finish' ? [sides.at(-1)!] : sides;
       for (const other of behind) {
@@ -200,13 +189,13 @@ describe('during a CA rotation', () => {
       }
       sides = [...behind.slice(-1), current];
     }
-    expect(authorityState(secret)).toMatchObject({
+    expect(caState(secret)).toMatchObject({
       current: fresh.certificatePem,
       next: undefined,
       previous: undefined,
     });
     expect(secretText(secret, 'tls.key')).toBe(fresh.keyPem);
-    const after = { leaf: await leafOf(fresh), trust: issuingAuthority(secret)!.bundle! };
+    const after = { leaf: await leafOf(fresh), trust: issuingCa(secret)!.bundle! };
     expect(await handshake(after, { leaf: await leafOf(old), trust: after.trust })).toBe(false);
   });
 
@@ -223,13 +212,13 @@ describe('during a CA rotation', () => {
       metadata: { name: 'organization-ca', resourceVersion: '7', annotations: { 'quorum-operator.io/rotate': 'now' } },
       data: secretData({ 'tls.crt': old.certificatePem, 'tls.key': old.keyPem }),
     };
-    const begun = merged(secret, authorityPatch(secret, { kind: 'begin', authority: fresh }));
-    expect(authorityState(begun)).toMatchObject({ request: 'now', handled: 'now', next: fresh.certificatePem });
-    expect(authorityPatch(begun, { kind: 'switch' })).toMatchObject({ metadata: { resourceVersion: '7' } });
-    const switched = merged(begun, authorityPatch(begun, { kind: 'switch' }));
+    const begun = merged(secret, caPatch(secret, { kind: 'begin', ca: fresh }));
+    expect(caState(begun)).toMatchObject({ request: 'now', handled: 'now', next: fresh.certificatePem });
+    expect(caPatch(begun, { kind: 'switch' })).toMatchObject({ metadata: { resourceVersion: '7' } });
+    const switched = merged(begun, caPatch(begun, { kind: 'switch' }));
     expect(Object.keys(switched.data!).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     expect(JSON.stringify(switched.data)).not.toContain(Buffer.from(old.keyPem).toString('base64'));
-    expect(stableTrustBundle(authorityState(begun)!)).toBe(stableTrustBundle(authorityState(switched)!));
-    expect(shortFingerprint(issuingAuthority(switched)!.bundle!)).toBe(shortFingerprint(fresh.certificatePem));
+    expect(stableTrustBundle(caState(begun)!)).toBe(stableTrustBundle(caState(switched)!));
+    expect(shortFingerprint(issuingCa(switched)!.bundle!)).toBe(shortFingerprint(fresh.certificatePem));
   });
 });

@@ -1,11 +1,11 @@
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import type { AuthorityState } from './authority.ts';
+import type { CaState } from './authority.ts';
 import { needsBackdating } from './backdate.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
 
 /** Inputs of a CA rotation decision. */
 export interface RotationView {
-  readonly state: AuthorityState;
+  readonly state: CaState;
   readonly now: Date;
   /** Time allowed for a bundle to reach every process: the kubelet's sync period plus a wide margin. */
   readonly spreadMs: number;

@@ -1,4 +1,4 @@
-import type { GivenCertificate } from './given.ts';
+import type { UserCertificate } from './given.ts';
 import type { EnsuredCertificate } from './request.ts';
 
 /** An entry of `status.certificates`. */
@@ -16,7 +16,7 @@ export interface CertificateStatus {
 export function certificateStatuses(
   certificates: readonly EnsuredCertificate[] | undefined,
   known?: readonly CertificateStatus[],
-  given?: readonly GivenCertificate[],
+  given?: readonly UserCertificate[],
 ): { certificates?: CertificateStatus[] } {
   const entries = certificateEntries(certificates, given, known);
   return entries && entries.length > 0 ? { certificates: entries } : {};
@@ -25,10 +25,10 @@ export function certificateStatuses(
 /** Builds the entries of `status.certificates`. Undefined if no certificate was ever reconciled. */
 export function certificateEntries(
   certificates: readonly EnsuredCertificate[] | undefined,
-  given: readonly GivenCertificate[] = [],
+  given: readonly UserCertificate[] = [],
   known?: readonly CertificateStatus[],
 ): CertificateStatus[] | undefined {
-  const brought = given.flatMap((one): CertificateStatus[] =>
+  const provided = given.flatMap((one): CertificateStatus[] =>
     one.kind === 'usable' ? [{ name: one.secretName, notAfter: seconds(one.notAfter) }] : [],
   );
   const names = new Set(given.map(({ secretName }) => secretName));
@@ -39,7 +39,7 @@ export function certificateEntries(
       renewAt: seconds(renewAt),
     })) ?? known?.filter(({ name }) => !names.has(name));
   if (!issued && given.length === 0) return undefined;
-  return [...(issued ?? []), ...brought].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return [...(issued ?? []), ...provided].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function seconds(time: Date): string {

@@ -8,20 +8,20 @@ import path from 'node:path';
 import tls from 'node:tls';
 import { promisify } from 'node:util';
 import {
-  type Authority,
-  checkAuthority,
-  createAuthority,
+  type Ca,
+  checkCa,
+  createCa,
   type IssuedCertificate,
   issueCertificate,
 } from '@quorum-operator/common/formats/x509.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
-  belongsTogether,
   certificatesOf,
   inspect,
+  isValidPair,
+  matchesSubject,
   needsRenewal,
   renewalTime,
-  saysExactly,
   secondsUntil,
 } from './inspect.ts';
 
@@ -34,14 +34,14 @@ const subject = {
   uris: [uri],
   usages: ['server', 'client'] as const,
 };
-let alpha: Authority;
-let bravo: Authority;
+let alpha: Ca;
+let bravo: Ca;
 let leaf: IssuedCertificate;
 
 beforeAll(async () => {
-  alpha = await createAuthority({ commonName: 'demo alpha CA', now, days: 3650 });
-  bravo = await createAuthority({ commonName: 'demo bravo CA', now, days: 3650 });
-  leaf = await issueCertificate({ ...subject, authority: alpha, now, days: 90 });
+  alpha = await createCa({ commonName: 'demo alpha CA', now, days: 3650 });
+  bravo = await createCa({ commonName: 'demo bravo CA', now, days: 3650 });
+  leaf = await issueCertificate({ ...subject, ca: alpha, now, days: 90 });
 });
 
 interface Handshake {
@@ -103,7 +103,7 @@ describe('certificates in a real TLS 1.3 handshake', () => {
       commonName: 'c',
       uris: [uri],
       usages: ['client'],
-      authority: alpha,
+      ca: alpha,
       now,
       days: 1,
     });
@@ -111,14 +111,14 @@ describe('certificates in a real TLS 1.3 handshake', () => {
   });
 
   it('are refused by the server when another CA issued them', async () => {
-    const client = await issueCertificate({ commonName: 'c', usages: ['client'], authority: bravo, now, days: 1 });
+    const client = await issueCertificate({ commonName: 'c', usages: ['client'], ca: bravo, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
     expect(result.client).toBeDefined();
   });
 
   it('are refused by a client that trusts another CA', async () => {
-    const client = await issueCertificate({ commonName: 'c', usages: ['client'], authority: alpha, now, days: 1 });
+    const client = await issueCertificate({ commonName: 'c', usages: ['client'], ca: alpha, now, days: 1 });
     expect((await handshake(client, bravo.certificatePem, alpha.certificatePem)).client).toMatch(
       /unable to verify|unable to get|self-signed/i,
     );
@@ -130,7 +130,7 @@ describe('certificates in a real TLS 1.3 handshake', () => {
   });
 
   it('are refused without the usage "client"', async () => {
-    const client = await issueCertificate({ commonName: 'c', usages: ['server'], authority: alpha, now, days: 1 });
+    const client = await issueCertificate({ commonName: 'c', usages: ['server'], ca: alpha, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });
@@ -140,7 +140,7 @@ describe('certificates in a real TLS 1.3 handshake', () => {
       commonName: 'c',
       uris: [uri],
       usages: ['client'],
-      authority: bravo,
+      ca: bravo,
       now,
       days: 1,
     });
@@ -162,15 +162,15 @@ describe('an issued certificate', () => {
       uris: [uri],
       usages: ['server', 'client'],
     });
-    expect(saysExactly(facts, { ...subject, dnsNames: [...subject.dnsNames].reverse() })).toBe(true);
-    expect(saysExactly(facts, { ...subject, dnsNames: subject.dnsNames.slice(1) })).toBe(false);
-    expect(saysExactly(facts, { ...subject, uris: [] })).toBe(false);
-    expect(saysExactly(facts, { ...subject, usages: ['server'] })).toBe(false);
+    expect(matchesSubject(facts, { ...subject, dnsNames: [...subject.dnsNames].reverse() })).toBe(true);
+    expect(matchesSubject(facts, { ...subject, dnsNames: subject.dnsNames.slice(1) })).toBe(false);
+    expect(matchesSubject(facts, { ...subject, uris: [] })).toBe(false);
+    expect(matchesSubject(facts, { ...subject, usages: ['server'] })).toBe(false);
   });
 
   it('has an RSA key on request, under the same CA', async () => {
-    const rsa = await issueCertificate({ ...subject, keyKind: 'rsa', authority: alpha, now, days: 90 });
-    expect(belongsTogether(rsa.certificatePem, rsa.keyPem, alpha.certificatePem)).toBe(true);
+    const rsa = await issueCertificate({ ...subject, keyKind: 'rsa', ca: alpha, now, days: 90 });
+    expect(isValidPair(rsa.certificatePem, rsa.keyPem, alpha.certificatePem)).toBe(true);
     expect(createPrivateKey(rsa.keyPem)).toMatchObject({
       asymmetricKeyType: 'rsa',
       asymmetricKeyDetails: { modulusLength: 3072 },
@@ -181,21 +181,21 @@ describe('an issued certificate', () => {
   });
 
   it('matches only its own key and CA', async () => {
-    const other = await issueCertificate({ ...subject, authority: alpha, now, days: 90 });
-    expect(belongsTogether(leaf.certificatePem, leaf.keyPem, alpha.certificatePem)).toBe(true);
-    expect(belongsTogether(leaf.certificatePem, other.keyPem, alpha.certificatePem)).toBe(false);
-    expect(belongsTogether(leaf.certificatePem, leaf.keyPem, bravo.certificatePem)).toBe(false);
-    const namesake = await createAuthority({ commonName: 'demo alpha CA', now, days: 3650 });
-    expect(belongsTogether(leaf.certificatePem, leaf.keyPem, namesake.certificatePem)).toBe(false);
-    expect(belongsTogether('', '', '')).toBe(false);
+    const other = await issueCertificate({ ...subject, ca: alpha, now, days: 90 });
+    expect(isValidPair(leaf.certificatePem, leaf.keyPem, alpha.certificatePem)).toBe(true);
+    expect(isValidPair(leaf.certificatePem, other.keyPem, alpha.certificatePem)).toBe(false);
+    expect(isValidPair(leaf.certificatePem, leaf.keyPem, bravo.certificatePem)).toBe(false);
+    const namesake = await createCa({ commonName: 'demo alpha CA', now, days: 3650 });
+    expect(isValidPair(leaf.certificatePem, leaf.keyPem, namesake.certificatePem)).toBe(false);
+    expect(isValidPair('', '', '')).toBe(false);
   });
 
   it('never outlives its CA', async () => {
-    const short = await createAuthority({ commonName: 'short', now, days: 10 });
-    const issued = await issueCertificate({ ...subject, authority: short, now, days: 90 });
+    const short = await createCa({ commonName: 'short', now, days: 10 });
+    const issued = await issueCertificate({ ...subject, ca: short, now, days: 90 });
     expect(inspect(issued.certificatePem).notAfter).toEqual(inspect(short.certificatePem).notAfter);
     await expect(
-      issueCertificate({ ...subject, authority: short, now: new Date(now.getTime() + 11 * 86_400_000), days: 90 }),
+      issueCertificate({ ...subject, ca: short, now: new Date(now.getTime() + 11 * 86_400_000), days: 90 }),
     ).rejects.toThrow('expired');
   });
 
@@ -213,9 +213,9 @@ describe('an issued certificate', () => {
   });
 
   it('is refused when the common name exceeds 64 characters', async () => {
-    await expect(
-      issueCertificate({ ...subject, commonName: 'x'.repeat(65), authority: alpha, now, days: 1 }),
-    ).rejects.toThrow('1 to 64');
+    await expect(issueCertificate({ ...subject, commonName: 'x'.repeat(65), ca: alpha, now, days: 1 })).rejects.toThrow(
+      '1 to 64',
+    );
   });
 });
 
@@ -246,14 +246,14 @@ describe('compatibility with OpenSSL', () => {
     expect(text).toMatch(
       /DNS:alpha-validator.demo-alpha.svc, .*IP Address:127.0.0.1, IP Address:FD00:0:0:0:0:0:0:1, URI:quorum/,
     );
-    const authority = await openssl('x509', '-in', 'ca.crt', '-noout', '-text');
-    expect(authority).toMatch(/Basic Constraints: critical\n\s+CA:TRUE, pathlen:0/);
-    expect(authority).toMatch(/X509v3 Key Usage: critical\n\s+Certificate Sign, CRL Sign\n/);
+    const ca = await openssl('x509', '-in', 'ca.crt', '-noout', '-text');
+    expect(ca).toMatch(/Basic Constraints: critical\n\s+CA:TRUE, pathlen:0/);
+    expect(ca).toMatch(/X509v3 Key Usage: critical\n\s+Certificate Sign, CRL Sign\n/);
   });
 
   it('a leaf from another CA fails verification when that CA is offered as an intermediate', async () => {
-    const deeper = await createAuthority({ commonName: 'deeper', now, days: 10 });
-    const issued = await issueCertificate({ ...subject, authority: deeper, now, days: 1 });
+    const deeper = await createCa({ commonName: 'deeper', now, days: 10 });
+    const issued = await issueCertificate({ ...subject, ca: deeper, now, days: 1 });
     await writeFile(path.join(folder, 'deeper.crt'), deeper.certificatePem);
     await writeFile(path.join(folder, 'issued.crt'), issued.certificatePem);
     const chain = openssl('verify', '-CAfile', 'ca.crt', '-untrusted', 'deeper.crt', 'issued.crt');
@@ -278,15 +278,15 @@ describe('compatibility with OpenSSL', () => {
     ]);
     await openssl('req', '-x509', ...made, '-days', '3', '-subj', '/O=Ünïon/OU=Keys/CN=root, of it', ...extensions);
     const [certificatePem, keyPem] = [await openssl('x509', '-in', 'o.crt'), await openssl('pkey', '-in', 'o.key')];
-    const issued = await issueCertificate({ ...subject, authority: { certificatePem, keyPem }, now, days: 90 });
+    const issued = await issueCertificate({ ...subject, ca: { certificatePem, keyPem }, now, days: 90 });
     await writeFile(path.join(folder, 'of-it.crt'), issued.certificatePem);
     expect(await openssl('verify', '-CAfile', 'o.crt', 'of-it.crt')).toBe('of-it.crt: OK\n');
     expect(inspect(certificatePem).commonName).toBe('root, of it');
-    expect(belongsTogether(issued.certificatePem, issued.keyPem, certificatePem)).toBe(true);
+    expect(isValidPair(issued.certificatePem, issued.keyPem, certificatePem)).toBe(true);
   });
 
   it('an expiry date after 2049 is encoded correctly', async () => {
-    const late = await createAuthority({ commonName: 'late', now: new Date('2045-06-07T08:09:10.5Z'), days: 3650 });
+    const late = await createCa({ commonName: 'late', now: new Date('2045-06-07T08:09:10.5Z'), days: 3650 });
     await writeFile(path.join(folder, 'late.crt'), late.certificatePem);
     const dates = await openssl('x509', '-in', 'late.crt', '-noout', '-dates');
     expect(dates).toMatch(/notBefore=Jun {2}7 08:04:10 2045 GMT\nnotAfter=Jun {2}5 08:09:10 2055 GMT/);
@@ -303,7 +303,7 @@ describe('names with special characters', () => {
       ipAddresses: ['::', '::ffff:10.0.0.1', '2001:db8::1:0:0:1'],
       uris,
       usages: ['client'],
-      authority: alpha,
+      ca: alpha,
       now,
       days: 1,
     });
@@ -312,7 +312,7 @@ describe('names with special characters', () => {
     expect(facts.dnsNames).toEqual(['*.b.example', 'a.example']);
     expect(facts.uris).toEqual(uris.toSorted());
     expect(
-      saysExactly(facts, {
+      matchesSubject(facts, {
         commonName: facts.commonName,
         dnsNames: ['A.example', '*.b.example'],
         ipAddresses: ['::', '::ffff:10.0.0.1', '2001:db8::1:0:0:1'],
@@ -326,18 +326,18 @@ describe('names with special characters', () => {
     ['a non-ASCII name', { dnsNames: ['zoë.example'] }, /not ASCII/],
     ['an invalid IP address', { ipAddresses: ['10.0.0'] }, /"10\.0\.0".*IP/],
   ])('%s is refused', async (_, names, message) => {
-    await expect(issueCertificate({ ...subject, ...names, authority: alpha, now, days: 1 })).rejects.toThrow(message);
+    await expect(issueCertificate({ ...subject, ...names, ca: alpha, now, days: 1 })).rejects.toThrow(message);
   });
 });
 
 describe('CA validation', () => {
-  it.each<[string, () => Authority, RegExp]>([
+  it.each<[string, () => Ca, RegExp]>([
     ['a leaf certificate', () => leaf, /CA basic/],
     ["a CA with another CA's key", () => ({ ...alpha, keyPem: bravo.keyPem }), /\bmatch/],
     ['a CA with an invalid key', () => ({ ...alpha, keyPem: 'secret stuff' }), /PKCS#8/],
     ['a CA without a certificate', () => ({ ...alpha, certificatePem: '' }), /PEM certificate/],
-  ])('refuses %s without quoting the key', (_, authority, message) => {
-    expect(() => checkAuthority(authority())).toThrow(message);
-    expect(() => checkAuthority(authority())).not.toThrow(/secret stuff|BEGIN/);
+  ])('refuses %s without quoting the key', (_, ca, message) => {
+    expect(() => checkCa(ca())).toThrow(message);
+    expect(() => checkCa(ca())).not.toThrow(/secret stuff|BEGIN/);
   });
 });

@@ -9,7 +9,7 @@ const PURPOSE = 'quorum-operator.io/purpose';
 const FROM_BLOCK = 'quorum-operator.io/from-block';
 
 /** The node that holds the consortium's rollout lock, and the progress of its stop. */
-export interface Holder {
+export interface LockHolder {
   /** `namespace/name` of the QuorumNode. */
   readonly node: string;
   /** UID of the pod to stop. Any other pod of the node is its successor. */
@@ -30,7 +30,7 @@ export class ConsortiumLock {
   readonly #namespace: string;
   readonly #now: () => Date;
   /** Latest holder read or written, by consortium. Safe to cache because only the elected leader writes the Lease. */
-  readonly #known = new Map<string, Holder | undefined>();
+  readonly #known = new Map<string, LockHolder | undefined>();
 
   constructor(client: KubeClient, namespace: string, now: () => Date) {
     this.#client = client;
@@ -39,7 +39,7 @@ export class ConsortiumLock {
   }
 
   /** Returns the holder. Reads the Lease only the first time. */
-  async holder(consortium: string): Promise<Holder | undefined> {
+  async holder(consortium: string): Promise<LockHolder | undefined> {
     if (!this.#known.has(consortium)) await this.#read(consortium);
     return this.#known.get(consortium);
   }
@@ -49,7 +49,7 @@ export class ConsortiumLock {
    * @param replaced a holder that no longer needs the lock and may be displaced
    * @returns false if another node holds the lock
    */
-  async take(consortium: string, holder: Omit<Holder, 'since'>, replaced?: Holder): Promise<boolean> {
+  async take(consortium: string, holder: Omit<LockHolder, 'since'>, replaced?: LockHolder): Promise<boolean> {
     const lease = await this.#read(consortium);
     const current = this.#known.get(consortium);
     if (current && current.node !== holder.node && current.node !== replaced?.node) return false;
@@ -80,7 +80,7 @@ export class ConsortiumLock {
   }
 
   /** @returns false on a write conflict */
-  async #write(consortium: string, lease: Lease | undefined, holder: Holder | undefined): Promise<boolean> {
+  async #write(consortium: string, lease: Lease | undefined, holder: LockHolder | undefined): Promise<boolean> {
     const key = { namespace: this.#namespace, name: leaseName(consortium) };
     const content = {
       annotations: {
@@ -119,7 +119,7 @@ export function leaseName(consortium: string): string {
   return `rollout-${consortium}`;
 }
 
-function holderOf({ metadata, spec }: Lease): Holder | undefined {
+function holderOf({ metadata, spec }: Lease): LockHolder | undefined {
   const node = spec?.holderIdentity;
   if (typeof node !== 'string' || node === '') return undefined;
   const { [POD]: pod = '', [PURPOSE]: purpose, [FROM_BLOCK]: fromBlock } = metadata.annotations ?? {};

@@ -7,20 +7,20 @@ import { isDraining } from '../node-drain.ts';
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
 /** The name of the pod's Kubernetes node, if that is cordoned or being removed. */
-export function cordonedMachine(informers: Informers, pod: Pod | undefined): string | undefined {
+export function cordonedKubeNode(informers: Informers, pod: Pod | undefined): string | undefined {
   const name = pod?.spec?.nodeName;
   if (typeof name !== 'string') return undefined;
   return isDraining(informers.of(NODES).get({ name })) ? name : undefined;
 }
 
 /** Maps a Kubernetes node that is cordoned or being removed to the owners of its pods, for a watch. */
-export function onCordonedMachine(informers: Informers, keysOf: (pod: Pod) => Key[]): (machine: KubeNode) => Key[] {
-  return (machine) =>
-    isDraining(machine)
+export function onCordonedKubeNode(informers: Informers, keysOf: (pod: Pod) => Key[]): (kubeNode: KubeNode) => Key[] {
+  return (kubeNode) =>
+    isDraining(kubeNode)
       ? informers
           .of(PODS)
           .list()
-          .filter((pod) => pod.spec?.nodeName === machine.metadata.name)
+          .filter((pod) => pod.spec?.nodeName === kubeNode.metadata.name)
           .flatMap(keysOf)
       : [];
 }

@@ -53,5 +53,8 @@ it('identifies a node that never responded by its lower-case address', () => {
   const other = { ...quorumNode({}, { name: 'new', uid: 'uid-new' }), status: { address: '0xAB' } };
   const of = () => ({ byIndex: () => [other], get: () => undefined });
   const informers = { of } as unknown as ControllerDeps['informers'];
-  expect(otherNodes({ informers }, quorumNode(), operator)[0]).toMatchObject({ address: '0xab', seated: undefined });
+  expect(otherNodes({ informers }, quorumNode(), operator)[0]).toMatchObject({
+    address: '0xab',
+    inValidatorSet: undefined,
+  });
 });

@@ -24,11 +24,11 @@ export function gethStartedAt(pod: Pod | undefined): Date | undefined {
  * Start time of the latest geth run that has exited. Undefined if none has, or if something other than a back-off
  * prevents the next run, such as an image pull error.
  */
-export function gethTriedAt(pod: Pod): Date | undefined {
+export function gethLastAttemptAt(pod: Pod): Date | undefined {
   const { state, lastState } = geth(pod) ?? {};
-  const goesOn = state?.waiting === undefined || state.waiting.reason === 'CrashLoopBackOff';
+  const willRetry = state?.waiting === undefined || state.waiting.reason === 'CrashLoopBackOff';
   const startedAt = (state?.terminated ?? lastState?.terminated)?.startedAt;
-  return goesOn && startedAt !== undefined ? new Date(startedAt) : undefined;
+  return willRetry && startedAt !== undefined ? new Date(startedAt) : undefined;
 }
 
 export function gethRuns(pod: Pod): boolean {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { AWAY_SECONDS, blocksTell, LOOK_SECONDS, rollOutBlocks } from './pace.ts';
+import { DOWNTIME_SECONDS, POLL_SECONDS, ranForWholeWindow, rollOutBlocks } from './pace.ts';
 import type { OtherNode } from './rules.ts';
 import { type RolloutInput, rollout, successor } from './rules.ts';
 import { sealWindow } from './seals.ts';
@@ -37,7 +37,9 @@ function rollOut(network: { validators: number; members: number; period: number 
   const mayStop = (name: string, role: RolloutInput['role']) => {
     const from = head() - sealWindow(validators) + 1;
     const silent = names.filter((one) => proposed(one, from, head()) === 0);
-    const late = [...startedAt].find(([, start]) => !blocksTell({ fromTime: from * period }, new Date(start * 1000)));
+    const late = [...startedAt].find(
+      ([, start]) => !ranForWholeWindow({ fromTime: from * period }, new Date(start * 1000)),
+    );
     const decision = rollout({
       role,
       pod: { uid: name, revision: 'outdated', ready: true, terminating: false, running: true },
@@ -48,17 +50,17 @@ function rollOut(network: { validators: number; members: number; period: number 
         window: sealWindow(validators),
         ownSilent: silent.includes(name),
         silenceCounts: true,
-        startedLately: late?.[0],
+        startedRecently: late?.[0],
       },
       others: names.filter((one) => one !== name).map(other),
       allowHalt: false,
     });
     return decision.kind === 'restart';
   };
-  const restart = (name: string, seated: boolean) => {
-    while (!mayStop(name, seated ? 'Validator' : 'Member')) time += LOOK_SECONDS;
+  const restart = (name: string, isValidator: boolean) => {
+    while (!mayStop(name, isValidator ? 'Validator' : 'Member')) time += POLL_SECONDS;
     time += away;
-    if (seated) startedAt.set(name, time);
+    if (isValidator) startedAt.set(name, time);
     const back = head();
     const counts = () =>
       successor({
@@ -66,7 +68,7 @@ function rollOut(network: { validators: number; members: number; period: number 
         fresh: true,
         networkSeals: true,
         headVerified: true,
-        seated,
+        inValidatorSet: isValidator,
         followed: head() - back,
         proposed: proposed(name, back + 1, head()),
         silenceCounts: true,
@@ -74,7 +76,7 @@ function rollOut(network: { validators: number; members: number; period: number 
         readySeconds: 0,
         deadlineSeconds: 600,
       }).kind === 'done';
-    while (!counts()) time += LOOK_SECONDS;
+    while (!counts()) time += POLL_SECONDS;
   };
   for (let index = 0; index < members; index++) restart(`m${index}`, false);
   for (const name of names) restart(name, true);
@@ -89,9 +91,9 @@ it('a simulated rollout finishes within the blocks that rollOutBlocks estimates'
     timeout: fc.integer({ min: 1, max: 60 }),
   });
   fc.assert(
-    fc.property(network, fc.integer({ min: 1, max: AWAY_SECONDS }), ({ period, timeout, ...nodes }, away) => {
-      const reckoned = rollOutBlocks({ ...nodes, blockPeriodSeconds: period, requestTimeoutSeconds: timeout });
-      expect(rollOut({ ...nodes, period }, away)).toBeLessThanOrEqual(reckoned);
+    fc.property(network, fc.integer({ min: 1, max: DOWNTIME_SECONDS }), ({ period, timeout, ...nodes }, away) => {
+      const estimated = rollOutBlocks({ ...nodes, blockPeriodSeconds: period, requestTimeoutSeconds: timeout });
+      expect(rollOut({ ...nodes, period }, away)).toBeLessThanOrEqual(estimated);
     }),
   );
 });

@@ -1,17 +1,17 @@
 import { type Seals, sealWindow } from './seals.ts';
 
 /** Tolerated clock skew between hosts. */
-const CLOCK_SECONDS = 10;
+const CLOCK_SKEW_SECONDS = 10;
 
 /** Assumed time from a pod's stop until geth runs in its successor. 10 s were measured, and a host may be busy. */
-export const AWAY_SECONDS = 20;
+export const DOWNTIME_SECONDS = 20;
 
 /** Interval at which the operator checks whether a node may stop, and whether its successor has recovered. */
-export const LOOK_SECONDS = 5;
+export const POLL_SECONDS = 5;
 
 /** Whether a validator has been running for the whole seal window. Until it has, no other validator is stopped. */
-export function blocksTell({ fromTime }: Pick<Seals, 'fromTime'>, startedAt: Date): boolean {
-  return startedAt.getTime() <= (fromTime - CLOCK_SECONDS) * 1000;
+export function ranForWholeWindow({ fromTime }: Pick<Seals, 'fromTime'>, startedAt: Date): boolean {
+  return startedAt.getTime() <= (fromTime - CLOCK_SKEW_SECONDS) * 1000;
 }
 
 /**
@@ -43,7 +43,7 @@ export function turnSeconds(validators: number, periods: Periods): number {
  * that a stopped validator is back, so the final part also covers its restart.
  */
 const HALTED_TURN_SECONDS = 60;
-const HALTED_CLOSING_SECONDS = CLOCK_SECONDS + AWAY_SECONDS + 10;
+const HALTED_CLOSING_SECONDS = CLOCK_SKEW_SECONDS + DOWNTIME_SECONDS + 10;
 
 /** Interval in which a validator may be stopped, in Unix seconds. */
 interface StopTime {
@@ -95,11 +95,11 @@ export interface Network extends Periods {
  */
 export function rollOutBlocks(network: Network): number {
   const { validators, members, blockPeriodSeconds, requestTimeoutSeconds } = network;
-  const restart = AWAY_SECONDS + 2 * LOOK_SECONDS + requestTimeoutSeconds;
+  const restart = DOWNTIME_SECONDS + 2 * POLL_SECONDS + requestTimeoutSeconds;
   if (network.takesTurns) {
     const turns = (validators + 1) * turnSeconds(validators, network);
     return Math.ceil((members * restart + turns) / blockPeriodSeconds) + members;
   }
-  const seconds = (validators + members) * restart + validators * CLOCK_SECONDS;
+  const seconds = (validators + members) * restart + validators * CLOCK_SKEW_SECONDS;
   return Math.ceil(seconds / blockPeriodSeconds) + validators * sealWindow(validators) + members;
 }

@@ -9,13 +9,13 @@ import { NOW, observeServing, pod, quorumNode, statefulSet } from '../../../test
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { Rollouts } from '../../controllers/quorum-node/rollout/rollouts.ts';
 import type { ControllerDeps } from '../deps.ts';
-import type { ConsortiumLock, Holder } from './consortium-lock.ts';
-import { lacksManager, PairedStops } from './paired-stops.ts';
+import type { ConsortiumLock, LockHolder } from './consortium-lock.ts';
+import { lacksTessera, PairedStops } from './paired-stops.ts';
 
 /** Fixtures: a member, its Tessera and their pods. */
 const spec = { role: 'Member', tesseraRef: { name: 'alpha-tessera' } };
 const member = quorumNode(spec, { name: 'alpha-member' });
-const manager = tesseraNode();
+const tessera = tesseraNode();
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000).toISOString();
 
 type Change = NonNullable<Parameters<typeof pod>[0]> & { uid?: string; age?: number };
@@ -28,15 +28,15 @@ function podOf(owner: KubeObject, component: string, ordinal = 0) {
     return { ...rest, metadata: { ...metadata, name, uid, labels: held, creationTimestamp: ago(age) } };
   };
 }
-const ofMember = podOf(member, 'node');
-const ofManager = podOf(manager, 'tessera');
-const second = podOf(manager, 'tessera', 1);
+const memberPod = podOf(member, 'node');
+const tesseraPod = podOf(tessera, 'tessera');
+const second = podOf(tessera, 'tessera', 1);
 
 const startedAt = ago(3600);
 const running = { geth: { state: { running: { startedAt } } } };
 const backOff = { ready: false, geth: { state: { waiting: { reason: 'CrashLoopBackOff' } } } };
 
-function world(pods: readonly Pod[], node: QuorumNode = member) {
+function setUp(pods: readonly Pod[], node: QuorumNode = member) {
   const clock = { now: NOW };
   const deleted: string[] = [];
   const of = (type: ResourceType) => ({
@@ -55,64 +55,64 @@ function world(pods: readonly Pod[], node: QuorumNode = member) {
 
 describe('a Tessera restart', () => {
   it.each<[string, Pod[], string | undefined]>([
-    ['waits for a node that is stopping', [ofMember({ deleting: true })], 'alpha-member'],
-    ['waits for a node that is starting', [ofMember({ ready: false })], 'alpha-member'],
-    ['does not wait for a serving node', [ofMember()], undefined],
-    ['does not wait for a node in a crash loop', [ofMember(backOff)], undefined],
-    ['does not wait for a node that is stuck starting', [ofMember({ ready: false, age: 400 })], undefined],
+    ['waits for a node that is stopping', [memberPod({ deleting: true })], 'alpha-member'],
+    ['waits for a node that is starting', [memberPod({ ready: false })], 'alpha-member'],
+    ['does not wait for a serving node', [memberPod()], undefined],
+    ['does not wait for a node in a crash loop', [memberPod(backOff)], undefined],
+    ['does not wait for a node that is stuck starting', [memberPod({ ready: false, age: 400 })], undefined],
     ['does not wait for a node without a pod, as during a copy', [], undefined],
-  ])('%s', (_, pods, node) => expect(world(pods).paired.nodeAway(manager)).toBe(node));
+  ])('%s', (_, pods, node) => expect(setUp(pods).paired.restartingNode(tessera)).toBe(node));
 
   it('does not wait for a node that uses another Tessera or is being deleted', () => {
     const others = quorumNode({ ...spec, tesseraRef: { name: 'other' } }, { name: 'alpha-member' });
     const removed = quorumNode(spec, { name: 'alpha-member', deletionTimestamp: ago(1) });
     for (const node of [others, removed]) {
-      expect(world([ofMember({ ready: false })], node).paired.nodeAway(manager)).toBeUndefined();
+      expect(setUp([memberPod({ ready: false })], node).paired.restartingNode(tessera)).toBeUndefined();
     }
   });
 });
 
 describe('a node restart', () => {
   it.each<[string, Pod[], string | undefined]>([
-    ['waits for a restarting Tessera', [ofManager({ ready: false })], 'alpha-tessera'],
-    ['does not wait while a second Tessera pod is serving', [ofManager({ ready: false }), second()], undefined],
-    ['does not wait for a Tessera in a crash loop', [ofManager(backOff)], undefined],
-    ['does not wait for a serving Tessera', [ofManager()], undefined],
-  ])('%s', (_, pods, name) => expect(world(pods).paired.managerAway(member)).toBe(name));
+    ['waits for a restarting Tessera', [tesseraPod({ ready: false })], 'alpha-tessera'],
+    ['does not wait while a second Tessera pod is serving', [tesseraPod({ ready: false }), second()], undefined],
+    ['does not wait for a Tessera in a crash loop', [tesseraPod(backOff)], undefined],
+    ['does not wait for a serving Tessera', [tesseraPod()], undefined],
+  ])('%s', (_, pods, name) => expect(setUp(pods).paired.restartingTessera(member)).toBe(name));
 
   it("waits from Tessera's stop, before the cache shows it, until a new pod serves or time runs out", () => {
-    const pods = [ofManager()];
-    const { paired, clock } = world(pods);
-    paired.note(keyOf(manager), [...pods]);
-    expect(paired.managerAway(member)).toBe('alpha-tessera');
+    const pods = [tesseraPod()];
+    const { paired, clock } = setUp(pods);
+    paired.recordStop(keyOf(tessera), [...pods]);
+    expect(paired.restartingTessera(member)).toBe('alpha-tessera');
     pods.length = 0;
-    expect(paired.managerAway(member)).toBe('alpha-tessera');
-    pods.push(ofManager({ uid: 'new' }));
-    expect(paired.managerAway(member)).toBeUndefined();
+    expect(paired.restartingTessera(member)).toBe('alpha-tessera');
+    pods.push(tesseraPod({ uid: 'new' }));
+    expect(paired.restartingTessera(member)).toBeUndefined();
     pods.length = 0;
     clock.now = new Date(NOW.getTime() + 30_000);
-    expect(paired.managerAway(member)).toBeUndefined();
+    expect(paired.restartingTessera(member)).toBeUndefined();
   });
 
   const changes = [
     ['outdated', { statefulSet: statefulSet('two') }, 'restart'],
     ['drained', { statefulSet: statefulSet('one'), cordoned: 'machine-1' }, 'drain'],
   ] as const;
-  const own = ofMember(running);
+  const own = memberPod(running);
   const observation = (change: object) => observeServing({ node: member, pod: own, ...change }, { isValidator: false });
   const message = 'its TesseraNode alpha-tessera is restarting.';
 
   it.each(changes)('waits for Tessera before taking the rollout lock: %s', async (_, change) => {
-    const { deps, paired } = world([ofManager({ ready: false })]);
+    const { deps, paired } = setUp([tesseraPod({ ready: false })]);
     const lock = { holder: async () => undefined } as unknown as ConsortiumLock;
     const decision = await new Rollouts(deps, lock, paired).step(observation(change), false);
     expect(decision).toMatchObject({ kind: 'wait', message });
   });
 
   it.each(changes)('waits when Tessera is stopped while the lock is being taken: %s', async (_, change) => {
-    const { deps, deleted, paired } = world([ofManager()]);
+    const { deps, deleted, paired } = setUp([tesseraPod()]);
     const take = async () => {
-      paired.note(keyOf(manager), [ofManager()]);
+      paired.recordStop(keyOf(tessera), [tesseraPod()]);
       return true;
     };
     const lock = { holder: async () => undefined, take } as unknown as ConsortiumLock;
@@ -122,11 +122,11 @@ describe('a node restart', () => {
   });
 
   it.each(changes)('holds back Tessera as soon as the node is stopped: %s', async (_, change, kind) => {
-    const { deps, paired } = world([ofManager(), own]);
+    const { deps, paired } = setUp([tesseraPod(), own]);
     const lock = { holder: async () => undefined, take: async () => true } as unknown as ConsortiumLock;
-    expect(paired.nodeAway(manager)).toBeUndefined();
+    expect(paired.restartingNode(tessera)).toBeUndefined();
     expect((await new Rollouts(deps, lock, paired).step(observation(change), false)).kind).toBe(kind);
-    expect(paired.nodeAway(manager)).toBe('alpha-member');
+    expect(paired.restartingNode(tessera)).toBe('alpha-member');
   });
 });
 
@@ -139,20 +139,20 @@ describe('a member that fails to start', () => {
     },
   });
   const readyFor = (seconds: number) => {
-    const made = ofManager();
+    const made = tesseraPod();
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: ago(seconds) }];
     return { ...made, status: { ...made.status, conditions } };
   };
 
   it.each<[string, Change, Pod[], boolean]>([
     ['lacks Tessera when no Tessera pod exists', ended(10), [], true],
-    ['lacks Tessera when the Tessera pod is not Ready', ended(10), [ofManager({ ready: false })], true],
+    ['lacks Tessera when the Tessera pod is not Ready', ended(10), [tesseraPod({ ready: false })], true],
     ['lacks Tessera until geth is retried after Tessera became Ready', ended(10), [readyFor(4)], true],
     ['lacks Tessera when geth started before the endpoint had propagated', ended(10), [readyFor(11)], true],
     ['does not lack Tessera when geth exited while Tessera was serving', ended(10), [readyFor(60)], false],
     ['does not lack Tessera when its image cannot be pulled', ended(10, 'ImagePullBackOff'), [], false],
     ['does not lack Tessera when geth never exited', { ready: false, ...running }, [], false],
-  ])('%s', (_, change, pods, lacks) => expect(lacksManager(ofMember(change), pods)).toBe(lacks));
+  ])('%s', (_, change, pods, lacks) => expect(lacksTessera(memberPod(change), pods)).toBe(lacks));
 
   /** geth exited without Tessera, and was restarted `seconds` ago with Tessera available. */
   const again = (seconds: number) => ({
@@ -174,14 +174,14 @@ describe('a member that fails to start', () => {
     ["has its deadline counted from geth's latest start", again(20), 30, 700, 'underway', false],
     ['fails the rollout when that deadline passes', again(700), 710, 1400, 'failed', false],
   ])('%s', async (_, change, served, since, kind, released) => {
-    const own = ofMember({ uid: 'new', revision: 'two', ...change });
-    const { deps, paired } = world([readyFor(served), own]);
+    const own = memberPod({ uid: 'new', revision: 'two', ...change });
+    const { deps, paired } = setUp([readyFor(served), own]);
     const id = 'demo-alpha/alpha-member';
-    const holder: Holder = { node: id, pod: 'old', purpose: 'Restart', since: new Date(ago(since)) };
+    const holder: LockHolder = { node: id, pod: 'old', purpose: 'Restart', since: new Date(ago(since)) };
     const releases: string[] = [];
     const release = async (_: string, node: string) => releases.push(node);
     const lock = { holder: async () => holder, release } as unknown as ConsortiumLock;
-    const observation = observeServing({ node: member, pod: own, statefulSet: statefulSet('two'), door: undefined });
+    const observation = observeServing({ node: member, pod: own, statefulSet: statefulSet('two'), gateway: undefined });
     expect((await new Rollouts(deps, lock, paired).step(observation, false)).kind).toBe(kind);
     expect(releases).toEqual(released ? [id] : []);
   });

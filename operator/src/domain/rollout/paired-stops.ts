@@ -5,16 +5,16 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { isSame, managerOf, type TransactionManager } from '../tessera/node-link.ts';
+import { isSameTessera, type TesseraRef, tesseraOf } from '../tessera/node-link.ts';
 import { isRestarting, podsOf } from '../tessera/pod-state.ts';
 import { podIsReady, podName, readySince } from '../workload/pod.ts';
-import { gethTriedAt, nodesOf } from './others.ts';
+import { gethLastAttemptAt, nodesOf } from './others.ts';
 import { TesseraOutages } from './tessera-outages.ts';
 
 /** Time for the caches to show a pod's deletion and then its successor. */
-const SHOWN_MS = 20_000;
+const CACHE_LAG_MS = 20_000;
 /** Time for a Ready pod's endpoint to reach every Kubernetes node. */
-export const FOUND_MS = 5_000;
+export const ENDPOINT_PROPAGATION_MS = 5_000;
 
 /**
  * Keeps a node and its Tessera from restarting at the same time, because geth does not start without Tessera. One
@@ -33,34 +33,34 @@ export class PairedStops {
   }
 
   /** Returns the name of a restarting node that uses the Tessera. */
-  nodeAway(tessera: TesseraNode): string | undefined {
+  restartingNode(tessera: TesseraNode): string | undefined {
     const { informers } = this.#deps;
-    const manager = keyOf(tessera) as TransactionManager;
+    const tesseraRef = keyOf(tessera) as TesseraRef;
     return nodesOf(informers.of(QUORUMNODES), tessera.spec.consortiumRef.name)
-      .filter((node) => !node.metadata.deletionTimestamp && isSame(managerOf(node), manager))
+      .filter((node) => !node.metadata.deletionTimestamp && isSameTessera(tesseraOf(node), tesseraRef))
       .find((node) => {
         const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
-        return this.#isAway(keyOf(node), pod ? [pod] : []);
+        return this.#isRestarting(keyOf(node), pod ? [pod] : []);
       })?.metadata.name;
   }
 
   /** Returns the name of the node's Tessera while it is restarting. */
-  managerAway(node: QuorumNode): string | undefined {
-    const manager = managerOf(node);
-    return manager && this.#isAway(manager, podsOf(this.#deps, manager)) ? manager.name : undefined;
+  restartingTessera(node: QuorumNode): string | undefined {
+    const tesseraRef = tesseraOf(node);
+    return tesseraRef && this.#isRestarting(tesseraRef, podsOf(this.#deps, tesseraRef)) ? tesseraRef.name : undefined;
   }
 
   /** Records that pods of a node or Tessera are being stopped. */
-  note(of: Key, pods: readonly Pod[]): void {
+  recordStop(of: Key, pods: readonly Pod[]): void {
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
     this.#stopped.set(keyString(of), { pods: uids, at: this.#deps.now().getTime() });
   }
 
   /** A pod that is crashing, unschedulable or stuck does not count as restarting. */
-  #isAway(of: Key, pods: readonly Pod[]): boolean {
+  #isRestarting(of: Key, pods: readonly Pod[]): boolean {
     const now = this.#deps.now();
     const stopped = this.#stopped.get(keyString(of));
-    const noted = stopped !== undefined && now.getTime() - stopped.at < SHOWN_MS;
+    const noted = stopped !== undefined && now.getTime() - stopped.at < CACHE_LAG_MS;
     const others = noted ? pods.filter(({ metadata }) => !stopped.pods.has(metadata.uid)) : pods;
     if (noted && others.length === 0) return true;
     const serves = others.some((pod) => podIsReady(pod) && !pod.metadata.deletionTimestamp);
@@ -69,8 +69,9 @@ export class PairedStops {
 }
 
 /** Whether geth exited and has not been retried since Tessera became available. The next retry should succeed. */
-export function lacksManager(pod: Pod, manager: readonly Pod[]): boolean {
-  const triedAt = gethTriedAt(pod)?.getTime();
-  const served = (one: Pod) => podIsReady(one) && (readySince(one)?.getTime() ?? 0) + FOUND_MS <= triedAt!;
-  return triedAt !== undefined && !manager.some(served);
+export function lacksTessera(pod: Pod, tesseraRef: readonly Pod[]): boolean {
+  const triedAt = gethLastAttemptAt(pod)?.getTime();
+  const served = (one: Pod) =>
+    podIsReady(one) && (readySince(one)?.getTime() ?? 0) + ENDPOINT_PROPAGATION_MS <= triedAt!;
+  return triedAt !== undefined && !tesseraRef.some(served);
 }

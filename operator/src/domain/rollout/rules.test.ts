@@ -247,7 +247,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
   ],
   [
     'restarts a validator while another waits to be voted in',
-    { ...validator, ...one('e', 'Validator', { serving: false, seated: false }) },
+    { ...validator, ...one('e', 'Validator', { serving: false, inValidatorSet: false }) },
     'restart',
   ],
   [
@@ -266,7 +266,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     {
       ...validator,
       seals: { ...seals, validators: [...addresses, '0xe'] },
-      others: known.map((one) => (one.name === 'e' ? { ...one, seated: false } : one)),
+      others: known.map((one) => (one.name === 'e' ? { ...one, inValidatorSet: false } : one)),
     },
     'wait',
     'validator e',
@@ -284,7 +284,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
   ],
   [
     'holds a validator while a member that was voted in is down',
-    { ...validator, ...one('m', 'Member', { serving: false, seated: true }) },
+    { ...validator, ...one('m', 'Member', { serving: false, inValidatorSet: true }) },
     'wait',
     'validator m',
   ],
@@ -324,7 +324,7 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
   ],
   [
     'holds a validator while another started within the seal window',
-    { ...validator, seals: { ...seals, startedLately: 'c' } },
+    { ...validator, seals: { ...seals, startedRecently: 'c' } },
     'wait',
     'validator c ',
   ],
@@ -459,19 +459,19 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
     'drain',
   ],
   ['restarts an outdated pod on a cordoned Kubernetes node', { ...validator, cordoned: 'machine-1' }, 'restart'],
-  ['holds a member while its Tessera restarts', { ...member, managerAway: 't' }, 'wait', 'TesseraNode t'],
+  ['holds a member while its Tessera restarts', { ...member, restartingTessera: 't' }, 'wait', 'TesseraNode t'],
   [
     'restarts a member whose geth is not running while its Tessera restarts',
-    { ...member, managerAway: 't', pod: { ...outdated, running: false } },
+    { ...member, restartingTessera: 't', pod: { ...outdated, running: false } },
     'restart',
   ],
 ];
 
 describe('the rollout decision', () => {
-  it.each(cases)('%s', (_, input, kind, words) => {
+  it.each(cases)('%s', (_, input, kind, expectedText) => {
     const decision = rollout(input);
     expect(decision.kind).toBe(kind);
-    if (decision.kind === 'wait') expect(decision.message).toContain(words);
+    if (decision.kind === 'wait') expect(decision.message).toContain(expectedText);
     if (decision.kind === 'restart' || decision.kind === 'drain') expect(decision.uid).toBe('u');
   });
 
@@ -503,7 +503,7 @@ describe('the successor of a stopped pod', () => {
     fresh: true,
     networkSeals: true,
     headVerified: true,
-    seated: true,
+    inValidatorSet: true,
     followed: 3,
     proposed: 1,
     silenceCounts: true,
@@ -522,10 +522,10 @@ describe('the successor of a stopped pod', () => {
       'underway',
       'received',
     ],
-    ['is done without a proposal if it is a member', { seated: false, proposed: 0 }, 'done'],
+    ['is done without a proposal if it is a member', { inValidatorSet: false, proposed: 0 }, 'done'],
     [
       'is underway until it receives a block if it is a member',
-      { seated: false, followed: 0, proposed: 0 },
+      { inValidatorSet: false, followed: 0, proposed: 0 },
       'underway',
       'received',
     ],
@@ -534,10 +534,10 @@ describe('the successor of a stopped pod', () => {
     ['is underway until its head is verified', { headVerified: false }, 'underway', 'verified'],
     ['fails on a crash', { ready: false, trouble: 'container geth: CrashLoopBackOff' }, 'failed', 'CrashLoopBackOff'],
     ['fails when it is not Ready by the deadline', { ready: false, seconds: 601 }, 'failed', 'progressDeadlineSeconds'],
-    ['is underway while it lacks Tessera', { ready: false, lacksManager: true }, 'underway', 'Tessera'],
+    ['is underway while it lacks Tessera', { ready: false, lacksTessera: true }, 'underway', 'Tessera'],
     [
       'is done when it still lacks Tessera at the deadline, so that other nodes proceed',
-      { ready: false, lacksManager: true, seconds: 601 },
+      { ready: false, lacksTessera: true, seconds: 601 },
       'done',
     ],
     ['fails when it has not proposed by the deadline', { proposed: 0, seconds: 601 }, 'failed', 'proposed'],
@@ -552,9 +552,9 @@ describe('the successor of a stopped pod', () => {
       { fresh: false, networkSeals: false, seconds: 60, readySeconds: 45 },
       'done',
     ],
-  ])('%s', (_, change, kind, words = '') => {
+  ])('%s', (_, change, kind, expectedText = '') => {
     const result = successor({ ...back, ...change });
     expect(result.kind).toBe(kind);
-    if (result.kind !== 'done') expect(result.message).toContain(words);
+    if (result.kind !== 'done') expect(result.message).toContain(expectedText);
   });
 });

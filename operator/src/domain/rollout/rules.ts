@@ -13,7 +13,7 @@ export type Turn =
   | { readonly kind: 'later'; readonly why: string };
 
 /** Proposers of the latest blocks, reduced to what the rollout rules need. */
-export interface SealsSeen {
+export interface SealsObservation {
   /** Addresses of the chain's validators. */
   readonly validators: readonly string[];
   /** Validators that proposed no block in the window. */
@@ -30,7 +30,7 @@ export interface SealsSeen {
   /**
    * A validator in this cluster that started after the window began. Its earlier proposals do not prove that it is up.
    */
-  readonly startedLately?: string | undefined;
+  readonly startedRecently?: string | undefined;
   /** Undefined if all validators are in this cluster, where the lock is enough. */
   readonly turn?: Turn | undefined;
 }
@@ -69,7 +69,7 @@ export interface RolloutInput {
   /** Upper limit of the round timeout. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
   /** Undefined if no gateway responded. */
-  readonly seals?: SealsSeen | undefined;
+  readonly seals?: SealsObservation | undefined;
   /** Other nodes of the consortium that this operator runs. */
   readonly others: readonly OtherNode[];
   /** The node's desired images. */
@@ -79,7 +79,7 @@ export interface RolloutInput {
   /** Another node that holds the consortium's rollout lock, and why. */
   readonly lockedBy?: string | undefined;
   /** Name of the node's Tessera, while it restarts. */
-  readonly managerAway?: string | undefined;
+  readonly restartingTessera?: string | undefined;
   readonly allowHalt: boolean;
 }
 
@@ -107,7 +107,7 @@ export type Rollout =
       readonly kind: 'drain';
       readonly uid: string;
       readonly why: string;
-      readonly machine: string;
+      readonly kubeNode: string;
       /** End of the validator's turn. The pod must not be evicted later. */
       readonly until?: Date | undefined;
     }
@@ -134,35 +134,36 @@ const wait = (message: string): Rollout => ({ kind: 'wait', message });
  * - In a halted chain, a validator stops only if a quorum runs without it, or if its restart ends the halt.
  */
 export function rollout(input: RolloutInput): Rollout {
-  const decision = decided(input);
-  if (decision.kind === 'none' && input.pod && input.keptFor !== undefined) return wait(didNotComeUp(input.keptFor));
+  const decision = decideStop(input);
+  if (decision.kind === 'none' && input.pod && input.keptFor !== undefined)
+    return wait(failedImagesMessage(input.keptFor));
   return decision.kind === 'wait' && input.pod?.revision === 'current' ? { ...decision, drain: true } : decision;
 }
 
-function decided(input: RolloutInput): Rollout {
+function decideStop(input: RolloutInput): Rollout {
   const { pod, cordoned, copyFor } = input;
   if (!pod) return { kind: 'none' };
   if (pod.terminating || pod.revision === 'unknown') return { kind: 'underway' };
-  const calm = pod.revision === 'current' && cordoned === undefined;
-  if (calm && (copyFor === undefined || !pod.ready)) return pod.ready ? { kind: 'none' } : { kind: 'underway' };
+  const isUpToDate = pod.revision === 'current' && cordoned === undefined;
+  if (isUpToDate && (copyFor === undefined || !pod.ready)) return pod.ready ? { kind: 'none' } : { kind: 'underway' };
   const go = (why: string): Rollout =>
-    calm
+    isUpToDate
       ? { kind: 'restart', uid: pod.uid, why: `backup ${copyFor} needs to copy its chain data, and ${why}`, copy: true }
       : pod.revision === 'outdated'
         ? { kind: 'restart', uid: pod.uid, why }
-        : { kind: 'drain', uid: pod.uid, why, machine: cordoned! };
+        : { kind: 'drain', uid: pod.uid, why, kubeNode: cordoned! };
   if (input.paused !== undefined) return { kind: 'wait', message: `${input.paused} is true.`, paused: true };
   const suspect = pod.revision === 'outdated' ? failedBefore(input) : undefined;
-  if (suspect) return wait(didNotComeUp(suspect));
+  if (suspect) return wait(failedImagesMessage(suspect));
   if (!pod.running) return go('geth is not running, so stopping the pod is safe');
-  if (input.managerAway) return wait(managerRestarts(input.managerAway));
+  if (input.restartingTessera) return wait(tesseraRestartingMessage(input.restartingTessera));
   if (input.lockedBy)
     return wait(`${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`);
-  const seated = input.inValidatorSet ?? input.role === 'Validator';
-  return seated ? validatorRollout(input, go) : memberRollout(input, go);
+  const isValidator = input.inValidatorSet ?? input.role === 'Validator';
+  return isValidator ? validatorRollout(input, go) : memberRollout(input, go);
 }
 
-export const managerRestarts = (name: string) => `its TesseraNode ${name} is restarting.`;
+export const tesseraRestartingMessage = (name: string) => `its TesseraNode ${name} is restarting.`;
 
 /** Returns the role and name of another node that failed to start with this node's desired images. */
 export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | 'images'>): string | undefined {
@@ -170,7 +171,7 @@ export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | '
   return other && `${other.role.toLowerCase()} ${other.name}`;
 }
 
-const didNotComeUp = (other: string) => `${other} failed to start with the same images. See its conditions.`;
+const failedImagesMessage = (other: string) => `${other} failed to start with the same images. See its conditions.`;
 
 function memberRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const busy = input.others.find((other) => other.role === 'Member' && other.terminating);
@@ -180,14 +181,14 @@ function memberRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
 }
 
 /** Time until every other node's status has been refreshed. A serving node is reconciled twice a minute. */
-const OTHERS_SECONDS = 40;
+const STATUS_REFRESH_SECONDS = 40;
 
 function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
   const { seals, others, pod } = input;
   if (input.fresh === false) {
     if (!others.some(({ serving }) => serving)) return haltedRollout(input, go);
     // The chain progresses without this node, so a restart is harmless and may help.
-    return (input.staleSeconds ?? Number.POSITIVE_INFINITY) > OTHERS_SECONDS
+    return (input.staleSeconds ?? Number.POSITIVE_INFINITY) > STATUS_REFRESH_SECONDS
       ? go('the node has no recent block')
       : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
   }
@@ -219,14 +220,14 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
   const all = seals.validators.length;
   if (silent && (input.allowHalt || votersWithout(seals, counted) >= all - faultTolerance(all)))
     return inTurn(`this validator proposed none of the last ${seals.window} blocks`);
-  if (!seals.silenceCounts) return disagreeing(input, counted.length + 1, go);
+  if (!seals.silenceCounts) return disputedOrderRollout(input, counted.length + 1, go);
   if (seals.silent.length > 0) {
     return wait(
       `${seals.silent.length === 1 ? 'validator' : 'validators'} ${seals.silent.join(', ')} proposed none of the last ${seals.window} blocks. All validators must be sealing before one is stopped.`,
     );
   }
-  if (seals.startedLately)
-    return wait(`validator ${seals.startedLately} has just started and must seal a block first.`);
+  if (seals.startedRecently)
+    return wait(`validator ${seals.startedRecently} has just started and must seal a block first.`);
   return inTurn(
     `each of the ${seals.validators.length} validators proposed at least one of the last ${seals.window} blocks`,
   );
@@ -242,7 +243,7 @@ function goInTurn(turn: Turn | undefined, decision: Rollout): Rollout {
  * Counts the voters other than this silent validator: those that propose, and silent ones in this cluster that follow
  * the chain.
  */
-function votersWithout({ validators, silent }: SealsSeen, others: readonly OtherNode[]): number {
+function votersWithout({ validators, silent }: SealsObservation, others: readonly OtherNode[]): number {
   const proposing = validators.length - silent.length;
   return proposing + others.filter((other) => other.silent).length;
 }
@@ -251,15 +252,15 @@ function votersWithout({ validators, silent }: SealsSeen, others: readonly Other
  * Returns the other nodes that are in the validator set. A node that never ran is matched by its address. A validator
  * without an address counts if the set has an address that no node in this cluster owns.
  */
-function otherValidators(others: readonly OtherNode[], { validators }: SealsSeen): OtherNode[] {
-  const hasSeat = ({ address }: OtherNode) => address !== undefined && validators.includes(address);
-  const seatsLeft = validators.length - 1 - others.filter(hasSeat).length;
-  const mayHaveSeat = ({ address, role }: OtherNode) => address === undefined && role === 'Validator' && seatsLeft > 0;
-  return others.filter((other) => hasSeat(other) || (other.seated ?? mayHaveSeat(other)));
+function otherValidators(others: readonly OtherNode[], { validators }: SealsObservation): OtherNode[] {
+  const isInSet = ({ address }: OtherNode) => address !== undefined && validators.includes(address);
+  const unclaimed = validators.length - 1 - others.filter(isInSet).length;
+  const mayBeInSet = ({ address, role }: OtherNode) => address === undefined && role === 'Validator' && unclaimed > 0;
+  return others.filter((other) => isInSet(other) || (other.inValidatorSet ?? mayBeInSet(other)));
 }
 
 /** Time for a chain to resume once a quorum is running. With a capped round timeout, it can take twice the cap. */
-const GOES_ON_SECONDS = 60;
+const RESUME_SECONDS = 60;
 
 /**
  * Decides for a validator of a halted chain. Stopping it could break a quorum that is about to resume, so it stops only
@@ -279,7 +280,7 @@ function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
   if (running >= quorum) return inTurn('the node has no recent block, and a quorum is running without it');
   if (running + 1 < quorum) return needed;
   if (!seals?.silenceCounts) return inTurn('validators disagree on the proposer order until each has been restarted');
-  return settledSeconds > Math.max(GOES_ON_SECONDS, 2 * maxRequestTimeoutSeconds)
+  return settledSeconds > Math.max(RESUME_SECONDS, 2 * maxRequestTimeoutSeconds)
     ? inTurn('a quorum is running, but the chain has not resumed')
     : needed;
 }
@@ -289,7 +290,7 @@ function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
  * silent validators, but only if this cluster has a quorum. With half of the validators restarted, blocks come minutes
  * apart, and this operator could not otherwise finish the job.
  */
-function disagreeing({ seals, allowHalt }: RolloutInput, here: number, go: (why: string) => Rollout): Rollout {
+function disputedOrderRollout({ seals, allowHalt }: RolloutInput, here: number, go: (why: string) => Rollout): Rollout {
   const all = seals!.validators.length;
   return here >= quorumSize(all) || allowHalt
     ? go('validators disagree on the proposer order until each has been restarted after its first run')
@@ -304,13 +305,13 @@ export interface SuccessorInput {
   /** Describes a crash loop or an image pull error. */
   readonly trouble?: string | undefined;
   /** geth exited because Tessera was unavailable. */
-  readonly lacksManager?: boolean | undefined;
+  readonly lacksTessera?: boolean | undefined;
   readonly fresh: boolean;
   /** Another node of the consortium has recent blocks. */
   readonly networkSeals: boolean;
   /** False until the node has proved that it still has its earlier blocks. */
   readonly headVerified: boolean;
-  readonly seated: boolean;
+  readonly inValidatorSet: boolean;
   /** Blocks received since the pod became Ready. */
   readonly followed: number;
   /** The number of those blocks that the node proposed. */
@@ -339,7 +340,7 @@ export function successor(
     late ? failed(`${message} The rollout has exceeded spec.rollout.progressDeadlineSeconds.`) : underway(message);
   // A missing Tessera is not the new template's fault, so the node is not rolled back. At the deadline, other nodes
   // proceed.
-  if (!input.ready && input.lacksManager)
+  if (!input.ready && input.lacksTessera)
     return late ? { kind: 'done' } : underway('geth exited because Tessera was unavailable, and is restarting.');
   if (!input.ready) return waits('The new pod is not Ready yet.');
   if (!input.fresh && !input.networkSeals) {
@@ -348,7 +349,7 @@ export function successor(
   if (!input.fresh) return waits('The node has no recent block yet.');
   if (!input.headVerified) return waits("The node's chain data has not been verified since its restart.");
   if (input.followed === 0) return waits('The node has not received a block since its restart.');
-  if (input.seated && input.proposed === 0 && input.silenceCounts)
+  if (input.inValidatorSet && input.proposed === 0 && input.silenceCounts)
     return waits('The validator has not proposed a block since its restart.');
   return { kind: 'done' };
 }
@@ -369,7 +370,7 @@ export interface OtherNode {
   /** The pod is terminating or not Ready. False for a node that has no pod yet. */
   readonly restarting: boolean;
   /** Whether the node was in the validator set when last observed. */
-  readonly seated?: boolean | undefined;
+  readonly inValidatorSet?: boolean | undefined;
   /** The pod is being deleted. */
   readonly terminating: boolean;
   /** The node has a newer template and waits only for its turn to restart. */

@@ -1,14 +1,14 @@
 import { extraData } from '@quorum-operator/common/ethereum/genesis.ts';
 import { describe, expect, it } from 'vitest';
-import type { DoorTarget } from '../gateway-client/client.ts';
+import type { GatewayTarget } from '../gateway-client/client.ts';
 import { proposalsIn, readSeals, sealWindow, silenceCounts, silentValidators } from './seals.ts';
 
-const target: DoorTarget = { address: '192.0.2.1', servername: 'a', caBundle: '' };
+const target: GatewayTarget = { address: '192.0.2.1', servername: 'a', caBundle: '' };
 
 /** Fakes a gateway whose blocks, from block 1, have these proposers. Responds like GoQuorum 24.4.1. */
 function chain(validators: string[], proposers: string[], extra?: string) {
   return {
-    consensus: async (_: DoorTarget, method: string, params: readonly unknown[] = []): Promise<unknown> => {
+    consensus: async (_: GatewayTarget, method: string, params: readonly unknown[] = []): Promise<unknown> => {
       if (method === 'istanbul_getValidators') return validators;
       if (method === 'eth_getBlockByNumber') {
         const number = params[0] === 'latest' ? proposers.length : Number(params[0]);
@@ -61,10 +61,10 @@ describe('proposers of the latest blocks', () => {
   });
 
   it('the last block of a range is counted', async () => {
-    const doors = chain(four, turns(8));
-    expect(await proposalsIn(doors, target, 8, 8)).toEqual({ '0xd': 1 });
-    expect(await proposalsIn(doors, target, 7, 8)).toMatchObject({ '0xc': 1, '0xd': 1 });
-    expect(await proposalsIn(doors, target, 9, 8)).toEqual({});
+    const gateways = chain(four, turns(8));
+    expect(await proposalsIn(gateways, target, 8, 8)).toEqual({ '0xd': 1 });
+    expect(await proposalsIn(gateways, target, 7, 8)).toMatchObject({ '0xc': 1, '0xd': 1 });
+    expect(await proposalsIn(gateways, target, 9, 8)).toEqual({});
   });
 
   it('a validator that has had no turn in a new chain is silent', async () => {

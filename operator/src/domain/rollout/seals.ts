@@ -1,8 +1,8 @@
 import { faultTolerance } from '@quorum-operator/common/ethereum/quorum.ts';
-import { roundOf, turnsAlike, turnsSettled } from '@quorum-operator/common/ethereum/turns.ts';
-import type { DoorClient, DoorTarget } from '../gateway-client/client.ts';
+import { isProposerOrderSettled, isProposerOrderStable, roundOf } from '@quorum-operator/common/ethereum/turns.ts';
+import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
 
-type Doors = Pick<DoorClient, 'consensus'>;
+type Gateways = Pick<GatewayClient, 'consensus'>;
 
 /** Proposers of the latest blocks, as reported by one node. Addresses are lower case. */
 export interface Seals {
@@ -29,16 +29,16 @@ export function sealWindow(validators: number): number {
  * Reads the seal window that ends at the node's head.
  * @throws GatewayError if the node does not respond
  */
-export async function readSeals(doors: Doors, target: DoorTarget): Promise<Seals> {
+export async function readSeals(gateways: Gateways, target: GatewayTarget): Promise<Seals> {
   const [validators, latest] = await Promise.all([
-    doors.consensus(target, 'istanbul_getValidators', ['latest']) as Promise<string[]>,
-    block(doors, target, 'latest'),
+    gateways.consensus(target, 'istanbul_getValidators', ['latest']) as Promise<string[]>,
+    block(gateways, target, 'latest'),
   ]);
   const head = latest.number;
   const from = Math.max(1, head - sealWindow(validators.length) + 1);
   const [proposals, first] = await Promise.all([
-    proposalsIn(doors, target, from, head),
-    block(doors, target, hex(from)),
+    proposalsIn(gateways, target, from, head),
+    block(gateways, target, hex(from)),
   ]);
   return {
     head,
@@ -55,19 +55,19 @@ export async function readSeals(doors: Doors, target: DoorTarget): Promise<Seals
  * the head, so the last proposer comes from that block's `miner` field.
  */
 export async function proposalsIn(
-  doors: Doors,
-  target: DoorTarget,
+  gateways: Gateways,
+  target: GatewayTarget,
   from: number,
   to: number,
 ): Promise<Record<string, number>> {
   if (to < from) return {};
   const [status, { proposer }] = await Promise.all([
     to > from
-      ? (doors.consensus(target, 'istanbul_status', [hex(from), hex(to)]) as Promise<{
+      ? (gateways.consensus(target, 'istanbul_status', [hex(from), hex(to)]) as Promise<{
           sealerActivity?: Record<string, number>;
         } | null>)
       : undefined,
-    block(doors, target, hex(to)),
+    block(gateways, target, hex(to)),
   ]);
   const activity = Object.entries(status?.sealerActivity ?? {}).map(
     ([address, blocks]) => [address.toLowerCase(), blocks] as const,
@@ -89,23 +89,26 @@ export function silentValidators({ validators, proposals }: Pick<Seals, 'validat
  * first run and others that of later runs. Reads the window's blocks only if the two orders differ.
  */
 export async function silenceCounts(
-  doors: Doors,
-  target: DoorTarget,
-  seen?: Pick<Seals, 'validators' | 'from' | 'head'>,
+  gateways: Gateways,
+  target: GatewayTarget,
+  observed?: Pick<Seals, 'validators' | 'from' | 'head'>,
 ): Promise<boolean> {
-  const { validators, from, head } = seen ?? (await readSeals(doors, target));
-  if (turnsAlike(validators)) return true;
+  const { validators, from, head } = observed ?? (await readSeals(gateways, target));
+  if (isProposerOrderStable(validators)) return true;
   const numbers = Array.from({ length: head - from + 1 }, (_, index) => hex(from + index));
-  return turnsSettled(validators, await Promise.all(numbers.map((number) => block(doors, target, number))));
+  return isProposerOrderSettled(
+    validators,
+    await Promise.all(numbers.map((number) => block(gateways, target, number))),
+  );
 }
 
 /** Reads one block. `number` is `latest` or hex. The proposer is lower case, and the time is in Unix seconds. */
 export async function block(
-  doors: Doors,
-  target: DoorTarget,
+  gateways: Gateways,
+  target: GatewayTarget,
   number: string,
 ): Promise<{ number: number; hash: string; time: number; proposer: string; round: number | undefined }> {
-  const found = (await doors.consensus(target, 'eth_getBlockByNumber', [number, false])) as {
+  const found = (await gateways.consensus(target, 'eth_getBlockByNumber', [number, false])) as {
     number: string;
     hash: string;
     timestamp: string;

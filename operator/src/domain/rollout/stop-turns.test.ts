@@ -18,15 +18,15 @@ import {
 } from '../../../test/quorum-node/testing.ts';
 import { Rollouts } from '../../controllers/quorum-node/rollout/rollouts.ts';
 import type { ControllerDeps } from '../deps.ts';
-import type { DoorTarget } from '../gateway-client/client.ts';
-import type { ConsortiumLock, Holder } from './consortium-lock.ts';
+import type { GatewayTarget } from '../gateway-client/client.ts';
+import type { ConsortiumLock, LockHolder } from './consortium-lock.ts';
 import {
-  AWAY_SECONDS,
-  blocksTell,
   CLOSING_SECONDS,
+  DOWNTIME_SECONDS,
   haltedTurnsSeconds,
-  LOOK_SECONDS,
   nextHaltedTurn,
+  POLL_SECONDS,
+  ranForWholeWindow,
   rollOutBlocks,
   turnSeconds,
 } from './pace.ts';
@@ -35,7 +35,7 @@ import { rollout, type Turn } from './rules.ts';
 import { readSeals, sealWindow, silentValidators } from './seals.ts';
 import { turnOf } from './stop-turns.ts';
 
-const target: DoorTarget = { address: '192.0.2.1', servername: 'a', caBundle: '' };
+const target: GatewayTarget = { address: '192.0.2.1', servername: 'a', caBundle: '' };
 const PERIOD = 2;
 const TIMEOUT = 4;
 
@@ -54,11 +54,11 @@ interface Block {
 }
 
 /** Fakes a gateway whose node has received the blocks up to `time`. `blocks[0]` is block 1. */
-function doorsAt(blocks: readonly Block[], time: number) {
+function gatewaysAt(blocks: readonly Block[], time: number) {
   const head = blocks.findLastIndex((one) => one.time <= time) + 1;
   const numberOf = (value: unknown) => (value === 'latest' ? head : Number(value));
   return {
-    consensus: async (_: DoorTarget, method: string, params: readonly unknown[] = []): Promise<unknown> => {
+    consensus: async (_: GatewayTarget, method: string, params: readonly unknown[] = []): Promise<unknown> => {
       const [from, to] = params.map(numberOf) as [number, number];
       const found = blocks[from - 1]!;
       if (method === 'istanbul_getValidators') return found.validators;
@@ -88,24 +88,24 @@ describe("a validator's restart turn", () => {
   const length = turnSeconds(4, { blockPeriodSeconds: PERIOD });
   /** Start of a turn of 0x1, in Unix seconds. */
   const begin = 4_000_001 * length;
-  const look = async (own: string, blocks: readonly Block[], now: number, more: object = {}) => {
-    const doors = doorsAt(blocks, Number.POSITIVE_INFINITY);
-    const seals = await readSeals(doors, target);
+  const turnAt = async (own: string, blocks: readonly Block[], now: number, more: object = {}) => {
+    const gateways = gatewaysAt(blocks, Number.POSITIVE_INFINITY);
+    const seals = await readSeals(gateways, target);
     const here = new Set(['0x0', '0x1']);
-    return turnOf(doors, target, { consortium: consortium(), own, here, seals, now: new Date(now * 1000), ...more });
+    return turnOf(gateways, target, { consortium: consortium(), own, here, seals, now: new Date(now * 1000), ...more });
   };
 
   it('applies only to nodes in the validator set of a chain that spans clusters', async () => {
     const blocks = sealed(four, begin);
-    expect(await look('0x1', blocks, begin, { here: new Set(four) })).toBeUndefined();
-    expect(await look('0x1', blocks, begin, { consortium: consortium(true) })).toBeUndefined();
-    expect(await look('0x9', blocks, begin)).toBeUndefined();
-    expect(await look('0x1', blocks, begin)).toMatchObject({ kind: 'later' });
+    expect(await turnAt('0x1', blocks, begin, { here: new Set(four) })).toBeUndefined();
+    expect(await turnAt('0x1', blocks, begin, { consortium: consortium(true) })).toBeUndefined();
+    expect(await turnAt('0x9', blocks, begin)).toBeUndefined();
+    expect(await turnAt('0x1', blocks, begin)).toMatchObject({ kind: 'later' });
   });
 
   it('is announced with its times and opens once all validators have proposed in it', async () => {
     const window = (sealWindow(4) - 1) * PERIOD;
-    const at = (seconds: number) => look('0x1', sealed(four, begin + seconds), begin + seconds);
+    const at = (seconds: number) => turnAt('0x1', sealed(four, begin + seconds), begin + seconds);
     const time = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
     const end = begin + length - CLOSING_SECONDS;
     const why = (turn: Turn | undefined) => (turn?.kind === 'later' ? turn.why : turn);
@@ -117,7 +117,7 @@ describe("a validator's restart turn", () => {
 
   it('follows the clock alone in a halted chain and lasts one minute per validator', async () => {
     const { from, until } = nextHaltedTurn(four, '0x1', begin);
-    const at = (seconds: number) => look('0x1', sealed(four, begin - 600), seconds, { halted: true });
+    const at = (seconds: number) => turnAt('0x1', sealed(four, begin - 600), seconds, { halted: true });
     expect(await at(from - 1)).toMatchObject({
       kind: 'later',
       why: expect.stringMatching(/turn.*UTC/),
@@ -130,34 +130,34 @@ describe("a validator's restart turn", () => {
 
   it('is over when block timestamps say so, even if the local clock is slow', async () => {
     const blocks = sealed(four, begin + length);
-    expect(await look('0x1', blocks, begin + length - CLOSING_SECONDS)).toMatchObject({ kind: 'later' });
+    expect(await turnAt('0x1', blocks, begin + length - CLOSING_SECONDS)).toMatchObject({ kind: 'later' });
   });
 
   it('stays closed shortly after a change of the validator set or block period', async () => {
     const now = begin + 40;
     const grown = (since: number) =>
       sealed(four, now).map((one) => (one.time < since ? { ...one, validators: four.slice(1) } : one));
-    expect(await look('0x1', grown(begin - length + 4), now)).toMatchObject({
+    expect(await turnAt('0x1', grown(begin - length + 4), now)).toMatchObject({
       kind: 'later',
       why: expect.stringMatching(/changed.*\d+ minutes/),
     });
-    expect(await look('0x1', grown(begin - length - 4), now)).toMatchObject({ kind: 'now' });
+    expect(await turnAt('0x1', grown(begin - length - 4), now)).toMatchObject({ kind: 'now' });
     const transition = (block: number) => {
       const of = consortium(false, { blockPeriodSeconds: 5 });
       return { consortium: { ...of, status: { transitions: [{ block, blockPeriodSeconds: PERIOD }] } } };
     };
-    expect(await look('0x1', sealed(four, now), now, transition(480))).toMatchObject({
+    expect(await turnAt('0x1', sealed(four, now), now, transition(480))).toMatchObject({
       why: expect.stringMatching(/changed.*\d+ minutes/),
     });
-    expect(await look('0x1', sealed(four, now), now, transition(100))).toMatchObject({ kind: 'now' });
+    expect(await turnAt('0x1', sealed(four, now), now, transition(100))).toMatchObject({ kind: 'now' });
   });
 
   it('opens on a chain with a long empty block period, whether busy or idle', async () => {
     const idle = consortium(false, { emptyBlockPeriodSeconds: 20 });
     const long = turnSeconds(4, { blockPeriodSeconds: PERIOD, emptyBlockPeriodSeconds: 20 });
     const now = 4_000_001 * long + 100;
-    expect(await look('0x1', sealed(four, now), now, { consortium: idle })).toMatchObject({ kind: 'now' });
-    expect(await look('0x1', sealed(four, now, 20), now, { consortium: idle })).toMatchObject({ kind: 'now' });
+    expect(await turnAt('0x1', sealed(four, now), now, { consortium: idle })).toMatchObject({ kind: 'now' });
+    expect(await turnAt('0x1', sealed(four, now, 20), now, { consortium: idle })).toMatchObject({ kind: 'now' });
   });
 });
 
@@ -179,7 +179,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
     );
 
   /** @param held seconds that the API server takes to grant the lock */
-  function operator(held: number, holder?: Holder, at = begin) {
+  function operator(held: number, holder?: LockHolder, at = begin) {
     let now = at;
     const deleted: unknown[] = [];
     const opened: unknown[] = [];
@@ -192,7 +192,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
     } as unknown as ConsortiumLock;
     const deps = {
       now: () => new Date(now * 1000),
-      doors: doorsAt(sealed(validators, begin), begin),
+      gateways: gatewaysAt(sealed(validators, begin), begin),
       client: { delete: async (_: ResourceType, key: Key) => deleted.push(key.name) },
       applier: { apply: async (_: ResourceType, { spec }: PodDisruptionBudget) => opened.push(spec.maxUnavailable) },
       informers: {
@@ -234,10 +234,10 @@ describe('an operator that is delayed between its decision and the stop', () => 
     const at = nextHaltedTurn(validators, own, begin + 600).from + seconds;
     const { rollouts } = operator(1, undefined, at);
     const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
-    const { others, door } = observation({});
+    const { others, gateway } = observation({});
     const time = new Date(at * 1000);
-    const stale = { at: time, status: { ...door!.status!, time: time.toISOString() } };
-    const standing = { others: others.map((one) => ({ ...one, serving: false })), door: stale };
+    const stale = { at: time, status: { ...gateway!.status!, time: time.toISOString() } };
+    const standing = { others: others.map((one) => ({ ...one, serving: false })), gateway: stale };
     const changed = observation({ pod: running, statefulSet: statefulSet('two'), ...standing });
     expect(await rollouts.step(changed, false)).toMatchObject({ kind });
   });
@@ -260,7 +260,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
   });
 });
 
-interface Scene {
+interface Scenario {
   /** Index of each validator's operator. */
   readonly homes: readonly number[];
   /** Time at which each validator becomes outdated, in seconds from the start. */
@@ -282,8 +282,11 @@ const first = 1_700_000_000;
 const LONGEST_LAG = 30;
 
 /** Simulates operators that share only the chain and restart their validators under the rollout rules. */
-async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: number; doneAfter: number | undefined }> {
-  const { homes, wishes, joins, clocks, takesTurns = true } = scene;
+async function simulate(
+  scenario: Scenario,
+  seconds: number,
+): Promise<{ mostDown: number; doneAfter: number | undefined }> {
+  const { homes, wishes, joins, clocks, takesTurns = true } = scenario;
   const all = named(homes.length);
   let set = joins === undefined ? all : all.slice(0, -1);
   const blocks = sealed(set, first);
@@ -302,9 +305,9 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
   const mayStop = async (name: string, time: number) => {
     const home = homes[all.indexOf(name)]!;
     const here = all.filter((_, index) => homes[index] === home);
-    const doors = doorsAt(blocks, time - scene.lag());
+    const gateways = gatewaysAt(blocks, time - scenario.lag());
     const now = new Date((time + clocks[home]!) * 1000);
-    const seals = await readSeals(doors, target);
+    const seals = await readSeals(gateways, target);
     const silent = silentValidators(seals);
     const decision = rollout({
       role: 'Validator',
@@ -316,9 +319,9 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
         window: sealWindow(seals.validators.length),
         ownSilent: silent.includes(name),
         silenceCounts: true,
-        startedLately: here.find((one) => !blocksTell(seals, new Date((starts.get(one) ?? 0) * 1000))),
+        startedRecently: here.find((one) => !ranForWholeWindow(seals, new Date((starts.get(one) ?? 0) * 1000))),
         turn: takesTurns
-          ? await turnOf(doors, target, { consortium: consortium(), own: name, here: new Set(here), seals, now })
+          ? await turnOf(gateways, target, { consortium: consortium(), own: name, here: new Set(here), seals, now })
           : undefined,
       },
       others: here.filter((one) => one !== name).map((one) => other(one, set.includes(one), isDown(one, time))),
@@ -346,25 +349,25 @@ async function simulate(scene: Scene, seconds: number): Promise<{ mostDown: numb
       done.add(name);
     }
     if (done.size === all.length) return { mostDown, doneAfter: time - first };
-    if (time % LOOK_SECONDS !== 0) continue;
+    if (time % POLL_SECONDS !== 0) continue;
     for (const [index, name] of all.entries()) {
       if (locks.has(homes[index]!) || done.has(name) || time < first + wishes[index]!) continue;
       // A joining node would be stopped like a member until it has received the block that voted it in.
       if (joins !== undefined && name === all.at(-1) && time < votedIn() + LONGEST_LAG) continue;
       if (!(await mayStop(name, time))) continue;
       locks.set(homes[index]!, name);
-      stops.set(name, time + scene.delay());
-      starts.set(name, stops.get(name)! + scene.away());
+      stops.set(name, time + scenario.delay());
+      starts.set(name, stops.get(name)! + scenario.away());
     }
   }
   return { mostDown, doneAfter: undefined };
 }
 
-const other = (name: string, seated: boolean, down: boolean): OtherNode => ({
+const other = (name: string, inValidatorSet: boolean, down: boolean): OtherNode => ({
   name,
   namespace: '',
   role: 'Validator',
-  seated,
+  inValidatorSet,
   serving: !down,
   restarting: down,
   terminating: false,
@@ -372,12 +375,12 @@ const other = (name: string, seated: boolean, down: boolean): OtherNode => ({
 });
 
 describe('operators that share only the chain', () => {
-  const prompt = { clocks: [0, 0, 0], lag: () => 0, delay: () => 2, away: () => AWAY_SECONDS };
+  const prompt = { clocks: [0, 0, 0], lag: () => 0, delay: () => 2, away: () => DOWNTIME_SECONDS };
 
   it('stop two validators at once without turns, and only one with turns', async () => {
-    const scene = { ...prompt, homes: [0, 0, 1, 1], wishes: [0, 0, 0, 0] };
-    expect((await simulate({ ...scene, takesTurns: false }, 100)).mostDown).toBe(2);
-    expect((await simulate(scene, 1000)).mostDown).toBe(1);
+    const scenario = { ...prompt, homes: [0, 0, 1, 1], wishes: [0, 0, 0, 0] };
+    expect((await simulate({ ...scenario, takesTurns: false }, 100)).mostDown).toBe(2);
+    expect((await simulate(scenario, 1000)).mostDown).toBe(1);
   });
 
   it.each([4, 7, 10])('restart all %i validators within the estimated time', async (validators) => {
@@ -388,7 +391,7 @@ describe('operators that share only the chain', () => {
   });
 
   it('never have two validators down at once, for any restart times and block lag', async () => {
-    const scene = fc.integer({ min: 4, max: 6 }).chain((validators) =>
+    const scenario = fc.integer({ min: 4, max: 6 }).chain((validators) =>
       fc.record({
         homes: fc.array(fc.integer({ min: 0, max: 2 }), { minLength: validators, maxLength: validators }),
         wishes: fc.array(fc.integer({ min: 0, max: 600 }), { minLength: validators, maxLength: validators }),
@@ -401,7 +404,7 @@ describe('operators that share only the chain', () => {
       }),
     );
     await fc.assert(
-      fc.asyncProperty(scene, async ({ lags, delays, aways, ...rest }) => {
+      fc.asyncProperty(scenario, async ({ lags, delays, aways, ...rest }) => {
         const next = (stream: Iterator<number>) => () => stream.next().value as number;
         const result = await simulate({ ...rest, lag: next(lags), delay: next(delays), away: next(aways) }, 10_000);
         expect(result.mostDown).toBeLessThanOrEqual(1);

@@ -1,11 +1,11 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { timingInForce } from '../consensus/timing-in-force.ts';
-import type { DoorClient, DoorTarget } from '../gateway-client/client.ts';
+import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
 import { nextHaltedTurn, nextTurn, turnSeconds } from './pace.ts';
 import type { Turn } from './rules.ts';
 import { block, hex, type Seals } from './seals.ts';
 
-type Doors = Pick<DoorClient, 'consensus'>;
+type Gateways = Pick<GatewayClient, 'consensus'>;
 
 interface TurnInput {
   readonly consortium: Pick<Consortium, 'spec' | 'status'>;
@@ -43,7 +43,7 @@ export function spansClusters(
  * @returns undefined if the lock is enough: all validators are in this cluster, or the node is not a validator
  * @throws GatewayError if the node does not respond
  */
-export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput): Promise<Turn | undefined> {
+export async function turnOf(gateways: Gateways, target: GatewayTarget, input: TurnInput): Promise<Turn | undefined> {
   const { consortium, own, here, seals, halted } = input;
   const { validators, head, headTime, fromTime } = seals;
   if (!spansClusters(consortium, validators, here) || !validators.includes(own)) return undefined;
@@ -59,7 +59,7 @@ export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput)
       why: `its turn to restart is from ${time(from)} to ${time(until)} UTC, because this consortium also has validators in other clusters.`,
     };
   }
-  if (!halted && (await haveChanged(doors, target, input, from - length))) {
+  if (!halted && (await scheduleChanged(gateways, target, input, from - length))) {
     const why = `the validator set or the block period changed less than ${Math.ceil((2 * length) / 60)} minutes ago, which resets the schedule of turns.`;
     return { kind: 'later', why };
   }
@@ -71,9 +71,9 @@ export async function turnOf(doors: Doors, target: DoorTarget, input: TurnInput)
  * change still follows the old schedule.
  * @param since Unix seconds
  */
-async function haveChanged(
-  doors: Doors,
-  target: DoorTarget,
+async function scheduleChanged(
+  gateways: Gateways,
+  target: GatewayTarget,
   { consortium, seals }: TurnInput,
   since: number,
 ): Promise<boolean> {
@@ -81,9 +81,9 @@ async function haveChanged(
   const { blockPeriodSeconds, emptyBlockPeriodSeconds = blockPeriodSeconds } = timingInForce(consortium, head);
   let back = Math.ceil((headTime - since) / emptyBlockPeriodSeconds);
   // The estimate assumes an idle chain. A busy chain has more blocks in the same time.
-  while (back < head - 1 && (await block(doors, target, hex(head - back))).time > since) back *= 2;
+  while (back < head - 1 && (await block(gateways, target, hex(head - back))).time > since) back *= 2;
   const past = Math.max(1, head - back);
-  const before = (await doors.consensus(target, 'istanbul_getValidators', [hex(past)])) as string[];
+  const before = (await gateways.consensus(target, 'istanbul_getValidators', [hex(past)])) as string[];
   const key = (of: readonly string[], at: number) =>
     `${turnSeconds(of.length, timingInForce(consortium, at))} ${of.map((one) => one.toLowerCase()).sort()}`;
   return key(before, past) !== key(validators, head);

@@ -5,7 +5,7 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { isSame, managerInPod, type TransactionManager } from '../tessera/node-link.ts';
+import { isSameTessera, type TesseraRef, tesseraInPod } from '../tessera/node-link.ts';
 import { podsOf } from '../tessera/pod-state.ts';
 import { podName } from '../workload/pod.ts';
 import { gethRuns, nodesOf } from './others.ts';
@@ -95,8 +95,8 @@ export class TesseraOutages {
       .flatMap((node) => {
         const key = keyOf(node);
         const pod = informers.of(PODS).get({ ...key, name: podName(key.name) });
-        const used = managerInPod(pod ?? informers.of(STATEFULSETS).get(key)?.spec?.template);
-        return isSame(used, keyOf(tessera) as TransactionManager) ? { id: keyString(key), name: key.name, pod } : [];
+        const used = tesseraInPod(pod ?? informers.of(STATEFULSETS).get(key)?.spec?.template);
+        return isSameTessera(used, keyOf(tessera) as TesseraRef) ? { id: keyString(key), name: key.name, pod } : [];
       });
   }
 }

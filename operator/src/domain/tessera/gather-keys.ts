@@ -39,8 +39,8 @@ function knownSince({ status }: TesseraNode, key: KeyInUse, now: Date): string {
   // A changed vault entry is a new key. A Secret that holds a different key is a fault, and does not reset the age.
   const isSame = ({ name, publicKey }: { readonly name: string; readonly publicKey: string }) =>
     publicKey === key.publicKey || (key.source !== 'vault' && name === key.name);
-  const told = (status?.keys ?? []).filter(isSame).map(({ createdAt }) => createdAt);
-  const [earliest] = [key.createdAt, ...told].filter((time) => time !== undefined).sort();
+  const recorded = (status?.keys ?? []).filter(isSame).map(({ createdAt }) => createdAt);
+  const [earliest] = [key.createdAt, ...recorded].filter((time) => time !== undefined).sort();
   return earliest ?? now.toISOString();
 }
 
@@ -61,11 +61,11 @@ function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, 
     .filter(({ metadata }) => metadata.labels?.[KEY_LABEL] === name)
     .filter(({ metadata }) => metadata.name.startsWith(`${base}-g`))
     .map(({ metadata }) => generationOf(metadata.name).generation);
-  const told = (tessera.status?.keys ?? [])
+  const recorded = (tessera.status?.keys ?? [])
     .map((key) => generationOf(key.name))
     .filter(({ lineage }) => lineage === name)
     .map(({ generation }) => generation);
-  const last = Math.max(1, ...made, ...told);
+  const last = Math.max(1, ...made, ...recorded);
   return Array.from({ length: last }, (_, index) => index + 1);
 }
 
@@ -131,9 +131,9 @@ function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: 
   }
   const sealed = parsed.data;
   if (sealed.organization !== spec.organization || sealed.tesseraNode !== metadata.name || sealed.name !== name) {
-    const whose = `${sealed.organization}/${sealed.tesseraNode}/${sealed.name}`;
+    const sealedFor = `${sealed.organization}/${sealed.tesseraNode}/${sealed.name}`;
     return {
-      problem: `${item} was sealed for ${whose}, and the signer unseals it only for that organization, TesseraNode and key name`,
+      problem: `${item} was sealed for ${sealedFor}, and the signer unseals it only for that organization, TesseraNode and key name`,
     };
   }
   return { publicKey: sealed.publicKey };
@@ -182,7 +182,7 @@ function readSigner(signer: HsmSigner | undefined, organization: string): Signer
 
 export type KeySource = 'secretRef' | 'hsmSealed' | 'vault';
 
-interface KeyOf {
+interface KeyIdentity {
   /** The name from `spec.keys`, with a suffix such as `-g2` for a rotated generation. */
   readonly name: string;
   /** Name of the entry in `spec.keys`. */
@@ -191,7 +191,7 @@ interface KeyOf {
   readonly source: KeySource;
 }
 
-export interface KeyInUse extends KeyOf {
+export interface KeyInUse extends KeyIdentity {
   readonly kind: 'ok';
   /** Absent for a vault key. */
   readonly secretName?: string | undefined;
@@ -204,8 +204,8 @@ export interface KeyInUse extends KeyOf {
 
 export type KeyReading =
   | KeyInUse
-  | (KeyOf & { readonly kind: 'missing'; readonly secretName: string; readonly generate: boolean })
-  | (KeyOf & { readonly kind: 'invalid'; readonly secretName: string; readonly problem: string });
+  | (KeyIdentity & { readonly kind: 'missing'; readonly secretName: string; readonly generate: boolean })
+  | (KeyIdentity & { readonly kind: 'invalid'; readonly secretName: string; readonly problem: string });
 
 /** Whether a signer can seal keys. */
 export type SignerReading =

@@ -3,20 +3,20 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 
-export interface TransactionManager {
+export interface TesseraRef {
   readonly name: string;
   readonly namespace: string;
 }
 
 /** Returns the TesseraNode that `spec.tesseraRef` names. */
-export function managerOf({ spec, metadata }: QuorumNode): TransactionManager | undefined {
+export function tesseraOf({ spec, metadata }: QuorumNode): TesseraRef | undefined {
   if (!spec.tesseraRef) return undefined;
   const { name, namespace = metadata.namespace! } = spec.tesseraRef;
   return { name, namespace };
 }
 
 /** Returns the TesseraNode named in geth's arguments in a node's pod or pod template. */
-export function managerInPod(made: PodTemplateSpec | undefined): TransactionManager | undefined {
+export function tesseraInPod(made: PodTemplateSpec | undefined): TesseraRef | undefined {
   const containers = made?.spec?.containers ?? [];
   const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
   const url = args[args.indexOf('--ptm.url') + 1] ?? '';
@@ -24,9 +24,9 @@ export function managerInPod(made: PodTemplateSpec | undefined): TransactionMana
   return name !== undefined && namespace !== undefined ? { name, namespace } : undefined;
 }
 
-export function isSame(one: TransactionManager | undefined, other: TransactionManager | undefined): boolean {
+export function isSameTessera(one: TesseraRef | undefined, other: TesseraRef | undefined): boolean {
   return one?.name === other?.name && one?.namespace === other?.namespace;
 }
 
 /** Name of the node pod's volume with the client certificate for Tessera, which geth reads at startup. */
-export const MANAGER_TLS_VOLUME = 'ptm-tls';
+export const TESSERA_TLS_VOLUME = 'ptm-tls';

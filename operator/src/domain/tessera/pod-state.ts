@@ -9,7 +9,7 @@ import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
  * How long other Tesseras wait for a pod to become Ready or terminate. Tessera starts within a minute, but its image
  * may be large.
  */
-export const PATIENCE_MS = 5 * 60_000;
+export const POD_WAIT_MS = 5 * 60_000;
 
 /** The API server rejects a pod whose container has no image. */
 type ContainerWithImage = Container & { readonly image: string };
@@ -41,14 +41,14 @@ export function isUnschedulable(pod: Pod): boolean {
 export function isStranded(pod: Pod, now: Date): boolean {
   const conditions = pod.status?.conditions ?? [];
   const since = conditions.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime ?? now;
-  return isUnschedulable(pod) && now.getTime() - new Date(since).getTime() > PATIENCE_MS;
+  return isUnschedulable(pod) && now.getTime() - new Date(since).getTime() > POD_WAIT_MS;
 }
 
 /** Whether the pod has been Ready, not Ready or terminating for longer than `POD_WAIT_MS`. */
 export function isUnchangedForLong(pod: Pod, now: Date): boolean {
   const { deletionTimestamp, creationTimestamp } = pod.metadata;
   const since = deletionTimestamp ?? readySince(pod) ?? creationTimestamp ?? now;
-  return now.getTime() - new Date(since).getTime() > PATIENCE_MS;
+  return now.getTime() - new Date(since).getTime() > POD_WAIT_MS;
 }
 
 /** Detects a crash loop by restart count, because between two crashes a container appears to be starting. */

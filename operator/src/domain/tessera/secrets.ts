@@ -1,6 +1,6 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { type SealedKey, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
-import type { Authority } from '@quorum-operator/common/formats/x509.ts';
+import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { base64Values, manifest } from '../workload/manifest.ts';
 import { frameLabels, type TesseraFrame, type TesseraIdentity } from './frame.ts';
@@ -74,7 +74,7 @@ export function databasePasswordSecret(frame: TesseraFrame, password: string): S
   );
 }
 
-export const nodesAuthorityName = (name: string) => `${name}-nodes-ca`;
+export const nodesCaName = (name: string) => `${name}-nodes-ca`;
 
 /**
  * Builds the Secret of the CA that issues client certificates only to the organization's GoQuorum nodes.
@@ -83,17 +83,17 @@ export const nodesAuthorityName = (name: string) => `${name}-nodes-ca`;
  * databases, signers and other Tesseras. The type is not kubernetes.io/tls, because no workload presents this
  * certificate.
  */
-export function nodesAuthoritySecret(frame: TesseraFrame, authority: Authority): Secret {
+export function nodesCaSecret(frame: TesseraFrame, ca: Ca): Secret {
   const { namespace, owner } = frame;
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: nodesAuthorityName(frame.name),
+      name: nodesCaName(frame.name),
       namespace,
       labels: frameLabels(frame),
       owner,
     },
-    { type: 'Opaque', data: base64Values({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }) },
+    { type: 'Opaque', data: base64Values({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }) },
   );
 }

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { DoorClient, DoorTarget } from '../gateway-client/client.ts';
+import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
 import {
   type Ballot,
   type CastVote,
@@ -13,10 +13,10 @@ import {
 /** A hosted voter and the address of its gateway. */
 export interface VotingNode extends Omit<Voter, 'answer'> {
   /** Absent while the node has no pod with an IP. */
-  readonly target?: DoorTarget | undefined;
+  readonly target?: GatewayTarget | undefined;
 }
 
-type Doors = Pick<DoorClient, 'consensus'>;
+type Gateways = Pick<GatewayClient, 'consensus'>;
 
 /** Result of `istanbul_getSnapshot`. */
 interface Snapshot {
@@ -31,7 +31,7 @@ export interface BallotRequest extends Pick<Ballot, 'goal' | 'confirmed'> {
   readonly voters: readonly VotingNode[];
 }
 
-interface AskedAnew extends BallotRequest {
+interface PolledBallotRequest extends BallotRequest {
   /** A known block height. Nodes that lag behind it have an outdated validator set and are ignored. */
   readonly block?: number | undefined;
 }
@@ -40,40 +40,40 @@ interface AskedAnew extends BallotRequest {
  * Polls all voters, decides, and makes or discards proposals accordingly.
  * @returns the decision; the next call retries any proposal that failed
  */
-export async function takeVote(doors: Doors, request: AskedAnew, log: Logger): Promise<Decision> {
+export async function takeVote(gateways: Gateways, request: PolledBallotRequest, log: Logger): Promise<Decision> {
   const { voters, block = 0 } = request;
-  const heard = (await poll(doors, voters, log)).map((voter) =>
+  const current = (await poll(gateways, voters, log)).map((voter) =>
     voter.answer && voter.answer.block < block - LAGGING_BLOCKS ? { ...voter, answer: undefined } : voter,
   );
-  return takeVoteBy(heard, doors, request, log);
+  return takeVoteWith(current, gateways, request, log);
 }
 
 /** Queries each node for its validator set and proposals. */
-export async function poll(doors: Doors, nodes: readonly VotingNode[], log: Logger): Promise<Voter[]> {
+export async function poll(gateways: Gateways, nodes: readonly VotingNode[], log: Logger): Promise<Voter[]> {
   return Promise.all(
     nodes.map(async ({ target, ...voter }) => {
-      return { ...voter, address: voter.address.toLowerCase(), answer: await ask(doors, target, log) };
+      return { ...voter, address: voter.address.toLowerCase(), answer: await queryVoter(gateways, target, log) };
     }),
   );
 }
 
 /** Like `takeVote`, but with existing poll results, so that several votes can share one poll. */
-export async function takeVoteBy(
+export async function takeVoteWith(
   voters: readonly Voter[],
-  doors: Doors,
+  gateways: Gateways,
   request: BallotRequest,
   log: Logger,
 ): Promise<Decision> {
   const nodes = request.voters;
   const subject = request.subject.toLowerCase();
   const { goal, confirmed } = request;
-  const idle = goal === 'out' ? await idleElsewhere(doors, nodes, voters, log) : [];
+  const idle = goal === 'out' ? await idleRemoteValidators(gateways, nodes, voters, log) : [];
   const decision = decide({ subject, goal, confirmed, voters, idle });
   const targetOf = (voter: Voter) => nodes.find(({ name }) => name === voter.name)?.target;
   const call = async (voter: Voter, method: 'istanbul_propose' | 'istanbul_discard', params: unknown[]) => {
     const target = targetOf(voter);
     if (!target) return;
-    await doors.consensus(target, method, params).catch((error: unknown) => {
+    await gateways.consensus(target, method, params).catch((error: unknown) => {
       log.debug({ err: error, voter: voter.name, method }, 'Failed to submit a vote, will retry');
     });
   };
@@ -86,12 +86,16 @@ export async function takeVoteBy(
   return decision;
 }
 
-async function ask(doors: Doors, target: DoorTarget | undefined, log: Logger): Promise<VoterAnswer | undefined> {
+async function queryVoter(
+  gateways: Gateways,
+  target: GatewayTarget | undefined,
+  log: Logger,
+): Promise<VoterAnswer | undefined> {
   if (!target) return undefined;
   try {
     const [snapshot, candidates] = await Promise.all([
-      doors.consensus(target, 'istanbul_getSnapshot', ['latest']) as Promise<Snapshot>,
-      doors.consensus(target, 'istanbul_candidates') as Promise<Record<string, boolean> | null>,
+      gateways.consensus(target, 'istanbul_getSnapshot', ['latest']) as Promise<Snapshot>,
+      gateways.consensus(target, 'istanbul_candidates') as Promise<Record<string, boolean> | null>,
     ]);
     const lower = (address: string) => address.toLowerCase();
     return {
@@ -114,8 +118,8 @@ async function ask(doors: Doors, target: DoorTarget | undefined, log: Logger): P
  * Lists the remote validators that proposed no recent block, the only sign of their health. One gateway is enough to
  * query.
  */
-async function idleElsewhere(
-  doors: Doors,
+async function idleRemoteValidators(
+  gateways: Gateways,
   nodes: readonly VotingNode[],
   voters: readonly Voter[],
   log: Logger,
@@ -123,16 +127,16 @@ async function idleElsewhere(
   const witness = voters.find(({ answer }) => answer !== undefined);
   const target = nodes.find(({ name }) => name === witness?.name)?.target;
   const here = new Set(voters.map(({ address }) => address));
-  const elsewhere = (witness?.answer?.validators ?? []).filter((address) => !here.has(address));
-  if (!target || elsewhere.length === 0) return [];
+  const remote = (witness?.answer?.validators ?? []).filter((address) => !here.has(address));
+  if (!target || remote.length === 0) return [];
   try {
-    const status = (await doors.consensus(target, 'istanbul_status')) as { sealerActivity?: Record<string, number> };
+    const status = (await gateways.consensus(target, 'istanbul_status')) as { sealerActivity?: Record<string, number> };
     const proposed = new Map(
       Object.entries(status.sealerActivity ?? {}).map(([address, blocks]) => [address.toLowerCase(), blocks]),
     );
-    return elsewhere.filter((address) => !proposed.get(address));
+    return remote.filter((address) => !proposed.get(address));
   } catch (error) {
     log.debug({ err: error, door: target.servername }, 'Failed to read the recent block proposers');
-    return elsewhere;
+    return remote;
   }
 }

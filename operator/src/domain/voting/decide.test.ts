@@ -13,7 +13,7 @@ const [A, B, C, D, E, F] = ['a', 'b', 'c', 'd', 'e', 'f'].map(address) as [
   string,
 ];
 
-interface Says {
+interface VoterOverrides {
   proposals?: Record<string, boolean>;
   withholds?: boolean;
   answers?: boolean;
@@ -22,19 +22,19 @@ interface Says {
   votes?: { validator: string; address: string; authorize: boolean }[];
 }
 
-function voter(own: string, set: string[], says: Says = {}): Voter {
+function voter(own: string, set: string[], overrides: VoterOverrides = {}): Voter {
   return {
     name: `demo-${own[2]}/validator`,
     organization: own[2]!,
     address: own,
-    withholds: says.withholds ?? false,
+    withholds: overrides.withholds ?? false,
     answer:
-      (says.answers ?? true)
+      (overrides.answers ?? true)
         ? {
-            block: says.block ?? 100,
-            validators: says.set ?? set,
-            proposals: says.proposals ?? {},
-            votes: says.votes ?? [],
+            block: overrides.block ?? 100,
+            validators: overrides.set ?? set,
+            proposals: overrides.proposals ?? {},
+            votes: overrides.votes ?? [],
           }
         : undefined,
   };
@@ -48,10 +48,10 @@ function ballot(
   goal: Ballot['goal'],
   subject: string,
   set: string[],
-  says: Record<string, Says> = {},
+  overrides: Record<string, VoterOverrides> = {},
   more: string[] = [],
 ) {
-  const voters = [...set, ...more].map((own) => voter(own, set, says[own]));
+  const voters = [...set, ...more].map((own) => voter(own, set, overrides[own]));
   return { subject, goal, voters, idle: [], confirmed: false } satisfies Ballot;
 }
 
@@ -191,8 +191,8 @@ describe('voting a validator in', () => {
 
 describe('the agreed validator set', () => {
   it('is the one that most nodes report, or the newest in a tie', () => {
-    const doors = [voter(A, FIVE), voter(B, FIVE), voter(C, FOUR, { block: 999 })];
-    expect(agreedSet(doors)).toEqual(FIVE);
+    const gateways = [voter(A, FIVE), voter(B, FIVE), voter(C, FOUR, { block: 999 })];
+    expect(agreedSet(gateways)).toEqual(FIVE);
     expect(agreedSet([voter(A, FIVE), voter(B, FOUR, { block: 101 })])).toEqual(FOUR);
   });
 });
@@ -218,8 +218,8 @@ const anyBallot: fc.Arbitrary<Ballot> = fc
   })
   .map(({ size, nodes, ...rest }) => ({
     ...rest,
-    voters: [...new Map(nodes.map((node) => [node.own, node])).values()].map(({ own, ...says }) =>
-      voter(own, many.slice(0, size), says),
+    voters: [...new Map(nodes.map((node) => [node.own, node])).values()].map(({ own, ...overrides }) =>
+      voter(own, many.slice(0, size), overrides),
     ),
   }));
 

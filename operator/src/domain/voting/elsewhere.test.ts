@@ -2,8 +2,8 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { consortium, fixedIdentity } from '../../../test/consortium/testing.ts';
 import { type Party, VotingCluster } from '../../../test/validators/testing.ts';
 import { allNodes } from '../directory/directory.ts';
-import type { DoorTarget } from '../gateway-client/client.ts';
-import { type Electorate, questions } from './elsewhere.ts';
+import type { GatewayTarget } from '../gateway-client/client.ts';
+import { type Electorate, pendingVotes } from './elsewhere.ts';
 import { RemovalLock } from './removal-lock.ts';
 
 const party = (organization: string): Party => ({ organization, identity: fixedIdentity(organization) });
@@ -20,8 +20,8 @@ let silent: string[];
 let calls: string[];
 let lock: RemovalLock;
 
-const doors = {
-  consensus: async ({ servername }: DoorTarget, method: string, params: readonly unknown[] = []) => {
+const gateways = {
+  consensus: async ({ servername }: GatewayTarget, method: string, params: readonly unknown[] = []) => {
     const organization = /demo-(\w+)/.exec(servername)![1]!;
     if (silent.includes(organization)) throw new Error('no answer');
     const own = proposals[organization] ?? {};
@@ -49,8 +49,8 @@ const doors = {
   },
 };
 
-const cluster = (here: Party[], declared: Party[]) => new VotingCluster(here, declared, doors, lock);
-const held = (of: Party) =>
+const cluster = (here: Party[], declared: Party[]) => new VotingCluster(here, declared, gateways, lock);
+const proposalsAbout = (of: Party) =>
   Object.entries(proposals).flatMap(([organization, own]) =>
     own[of.identity.address] === undefined ? [] : `${organization} ${own[of.identity.address] ? 'in' : 'out'}`,
   );
@@ -69,24 +69,24 @@ describe('a validator that joins in another cluster', () => {
     const here = cluster([alpha, bravo, charlie], six);
     here.nodes.bravo = { annotations: { 'quorum-operator.io/withhold-votes': 'true' } };
     connected = five;
-    await here.look();
-    expect(held(foxtrot)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual([]);
     expect(here.condition).toMatchObject({ reason: 'VotesMissing', message: expect.stringContaining('connected') });
     connected = six;
-    await here.look();
-    expect(held(foxtrot)).toEqual(['alpha in', 'charlie in']);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual(['alpha in', 'charlie in']);
     expect(here.condition?.message).toMatch(/foxtrot.*voted in.*2 votes \(alpha, charlie\), 3 .*bravo, delta, echo/);
     set = addressesOf(six);
-    await here.look();
-    expect([held(foxtrot), here.condition]).toEqual([[], undefined]);
+    await here.reconcile();
+    expect([proposalsAbout(foxtrot), here.condition]).toEqual([[], undefined]);
   });
 
   it('needs a confirmation with its address while the set would stay below four', async () => {
     set = addressesOf([alpha, bravo]);
     const here = cluster([alpha, bravo], [alpha, bravo, charlie]);
     const { address } = charlie.identity;
-    await here.look();
-    expect(held(charlie)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(charlie)).toEqual([]);
     expect(here.condition).toMatchObject({
       reason: 'JoiningNeedsConfirmation',
       message: expect.stringMatching(
@@ -94,21 +94,21 @@ describe('a validator that joins in another cluster', () => {
       ),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': address };
-    await here.look();
-    expect(held(charlie)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(charlie)).toEqual([]);
     here.annotations = { 'quorum-operator.io/confirm-joining': address };
-    await here.look();
-    expect(held(charlie)).toEqual(['alpha in', 'bravo in']);
+    await here.reconcile();
+    expect(proposalsAbout(charlie)).toEqual(['alpha in', 'bravo in']);
   });
 
   it('has its proposals discarded when it is removed from the spec', async () => {
     const here = cluster([alpha, bravo], six);
-    await here.look();
-    expect(held(foxtrot)).toEqual(['alpha in', 'bravo in']);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual(['alpha in', 'bravo in']);
     here.declare(five);
-    await here.look();
-    await here.look();
-    expect([held(foxtrot), here.condition, lists(here, foxtrot)]).toEqual([[], undefined, undefined]);
+    await here.reconcile();
+    await here.reconcile();
+    expect([proposalsAbout(foxtrot), here.condition, lists(here, foxtrot)]).toEqual([[], undefined, undefined]);
   });
 });
 
@@ -116,20 +116,20 @@ describe('a remote validator removed from the spec', () => {
   it('stays a peer until it is voted out, and is then disconnected', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
-    await here.look();
-    expect(held(echo)).toEqual(['alpha out', 'bravo out']);
+    await here.reconcile();
+    expect(proposalsAbout(echo)).toEqual(['alpha out', 'bravo out']);
     // Its organization was removed from the spec too.
     expect(lists(here, echo)).toMatchObject({ organization: 'echo', validator: false, leaving: true });
     set = addressesOf([alpha, bravo, charlie, delta]);
-    await here.look();
-    expect([held(echo), lists(here, echo)]).toEqual([[], undefined]);
+    await here.reconcile();
+    expect([proposalsAbout(echo), lists(here, echo)]).toEqual([[], undefined]);
     expect(calls).not.toContain('alpha admin_removePeer');
-    await here.look();
+    await here.reconcile();
     expect(calls.filter((call) => call.includes('removePeer'))).toEqual([
       'alpha admin_removePeer',
       'bravo admin_removePeer',
     ]);
-    await here.look();
+    await here.reconcile();
     expect(calls.filter((call) => call.includes('removePeer'))).toHaveLength(2);
     expect(here.events.map(({ reason }) => reason)).toEqual(['VotedOut']);
   });
@@ -137,10 +137,10 @@ describe('a remote validator removed from the spec', () => {
   it('stays, with its proposals discarded, when it is declared again', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
-    await here.look();
+    await here.reconcile();
     here.declare(five);
-    await here.look();
-    expect([held(echo), here.condition]).toEqual([[], undefined]);
+    await here.reconcile();
+    expect([proposalsAbout(echo), here.condition]).toEqual([[], undefined]);
     expect(lists(here, echo)).not.toHaveProperty('leaving');
   });
 
@@ -148,9 +148,9 @@ describe('a remote validator removed from the spec', () => {
     set = addressesOf([alpha, bravo, charlie, delta]);
     const here = cluster([alpha, bravo], [alpha, bravo, charlie, delta]);
     here.declare([alpha, bravo, charlie]);
-    await here.look();
+    await here.reconcile();
     const { address } = delta.identity;
-    expect(held(delta)).toEqual([]);
+    expect(proposalsAbout(delta)).toEqual([]);
     expect(here.condition).toMatchObject({
       reason: 'RemovalNeedsConfirmation',
       message: expect.stringContaining(
@@ -158,11 +158,11 @@ describe('a remote validator removed from the spec', () => {
       ),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': charlie.identity.address };
-    await here.look();
-    expect(held(delta)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(delta)).toEqual([]);
     here.annotations = { 'quorum-operator.io/confirm-removal': address };
-    await here.look();
-    expect(held(delta)).toEqual(['alpha out', 'bravo out']);
+    await here.reconcile();
+    expect(proposalsAbout(delta)).toEqual(['alpha out', 'bravo out']);
   });
 
   it('waits for any other removal, including that of a QuorumNode', async () => {
@@ -170,18 +170,18 @@ describe('a remote validator removed from the spec', () => {
     const here = cluster([alpha, bravo], six);
     here.declare([alpha, bravo, charlie, delta]);
     lock.take('demo', 'demo-alpha/validator');
-    await here.look();
-    expect([held(echo), held(foxtrot)]).toEqual([[], []]);
+    await here.reconcile();
+    expect([proposalsAbout(echo), proposalsAbout(foxtrot)]).toEqual([[], []]);
     expect(here.condition?.reason).toBe('RemovalWaiting');
     lock.release('demo-alpha/validator');
-    await here.look();
-    const first = [echo, foxtrot].filter((one) => held(one).length > 0);
+    await here.reconcile();
+    const first = [echo, foxtrot].filter((one) => proposalsAbout(one).length > 0);
     expect(first).toHaveLength(1);
     expect(lock.take('demo', 'demo-alpha/validator')).toBe(false);
     set = set.filter((address) => address !== first[0]!.identity.address);
-    await here.look();
-    await here.look();
-    expect([echo, foxtrot].filter((one) => held(one).length > 0)).toEqual(
+    await here.reconcile();
+    await here.reconcile();
+    expect([echo, foxtrot].filter((one) => proposalsAbout(one).length > 0)).toEqual(
       [echo, foxtrot].filter((one) => !first.includes(one)),
     );
   });
@@ -190,11 +190,11 @@ describe('a remote validator removed from the spec', () => {
     const here = cluster([foxtrot], five);
     here.role = 'Member';
     here.declare([alpha, bravo, charlie, delta]);
-    await here.look();
+    await here.reconcile();
     expect(here.condition?.message).toMatch(/echo.*voted out.*no votes, 3 /);
-    expect([held(echo), lists(here, echo)?.leaving]).toEqual([[], true]);
+    expect([proposalsAbout(echo), lists(here, echo)?.leaving]).toEqual([[], true]);
     set = addressesOf([alpha, bravo, charlie, delta]);
-    await here.look();
+    await here.reconcile();
     expect(lists(here, echo)).toBeUndefined();
   });
 
@@ -202,7 +202,7 @@ describe('a remote validator removed from the spec', () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, bravo, charlie, delta]);
     silent = ['alpha', 'bravo'];
-    await here.look();
+    await here.reconcile();
     expect(here.condition?.reason).toBe('VotersUnreachable');
     expect(lists(here, echo)?.leaving).toBe(true);
   });
@@ -212,18 +212,18 @@ describe('a validator that was never declared in this Consortium', () => {
   it('is reported, and is voted out only while a confirmation names it', async () => {
     set = addressesOf(six);
     const here = cluster([alpha, bravo], five);
-    await here.look();
-    expect(held(foxtrot)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual([]);
     expect(here.condition).toMatchObject({
       reason: 'RemovalNeedsConfirmation',
       message: expect.stringContaining('never declared'),
     });
     here.annotations = { 'quorum-operator.io/confirm-removal': foxtrot.identity.address };
-    await here.look();
-    expect(held(foxtrot)).toEqual(['alpha out', 'bravo out']);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual(['alpha out', 'bravo out']);
     here.annotations = {};
-    await here.look();
-    expect(held(foxtrot)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual([]);
   });
 });
 
@@ -231,58 +231,58 @@ describe('a validator with a QuorumNode in this cluster', () => {
   it('is not voted out merely because it was removed from the spec', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, charlie, delta, echo]);
-    await here.look();
-    expect([held(bravo), here.condition]).toEqual([[], undefined]);
+    await here.reconcile();
+    expect([proposalsAbout(bravo), here.condition]).toEqual([[], undefined]);
     expect(calls).toEqual([]);
   });
 
   it('stays in the set when it is recreated after a removal without a vote', async () => {
     const here = cluster([alpha, bravo], five);
     proposals = { alpha: { [bravo.identity.address]: false } };
-    await here.look();
-    expect(held(bravo)).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(bravo)).toEqual([]);
     proposals = { alpha: { [bravo.identity.address]: false } };
     here.nodes.bravo = { deletionTimestamp: '2026-03-01T12:00:00Z' };
-    await here.look();
-    expect(held(bravo)).toEqual(['alpha out']);
+    await here.reconcile();
+    expect(proposalsAbout(bravo)).toEqual(['alpha out']);
   });
 
   it('is voted out once its QuorumNode is gone and it is removed from the spec', async () => {
     const here = cluster([alpha, bravo, charlie], five);
     here.nodes.charlie = 'gone';
-    await here.look();
-    expect([held(charlie), here.condition]).toEqual([[], undefined]);
+    await here.reconcile();
+    expect([proposalsAbout(charlie), here.condition]).toEqual([[], undefined]);
     here.declare([alpha, bravo, delta, echo]);
-    await here.look();
-    expect(held(charlie)).toEqual(['alpha out', 'bravo out']);
+    await here.reconcile();
+    expect(proposalsAbout(charlie)).toEqual(['alpha out', 'bravo out']);
     // It was recreated and deleted again, so the QuorumNode controller conducts the vote.
     here.nodes.charlie = { deletionTimestamp: '2026-03-01T12:00:00Z' };
-    await here.look();
+    await here.reconcile();
     expect(lock.take('demo', 'demo-charlie/validator')).toBe(true);
-    expect(held(charlie)).toEqual(['alpha out', 'bravo out']);
+    expect(proposalsAbout(charlie)).toEqual(['alpha out', 'bravo out']);
   });
 });
 
 describe('the selection of validators to remove', () => {
-  const ask = (validators: object[], change: Partial<Electorate> = {}) => {
+  const removals = (validators: object[], change: Partial<Electorate> = {}) => {
     const { directory } = cluster([alpha, bravo], five);
     const declaring = consortium({ validators, organizations: organizationsOf(five) });
     const electorate = { nodes: [], set, proposals: [], connected: new Set<string>(), ...change };
-    return questions({ consortium: declaring, directory, ...electorate }).filter(({ goal }) => goal === 'out');
+    return pendingVotes({ consortium: declaring, directory, ...electorate }).filter(({ goal }) => goal === 'out');
   };
   const organizationsOf = (parties: readonly Party[]) =>
     parties.map(({ organization: name }) => ({ name, ...(name === 'charlie' ? { hosted: false, remote: {} } : {}) }));
   const here = [alpha, bravo].map(({ organization }) => ({ organization, node: 'validator' }));
 
   it("is empty while a hosted validator's key is unknown, since a remote validator may have moved here", () => {
-    expect(ask([...here, { organization: 'echo', node: 'moved' }])).toEqual([]);
-    expect(ask(here).map(({ subject }) => subject)).toEqual(addressesOf([charlie, delta, echo]));
+    expect(removals([...here, { organization: 'echo', node: 'moved' }])).toEqual([]);
+    expect(removals(here).map(({ subject }) => subject)).toEqual(addressesOf([charlie, delta, echo]));
   });
 
   it('excludes both nodes when a declaration mixes the address of one with the enode of the other', () => {
     const enode = `enode://${charlie.identity.publicKey}@192.0.2.1:30303`;
     const { address } = delta.identity;
-    const subjects = ask([...here, { organization: 'charlie', address, enode }]).map(({ subject }) => subject);
+    const subjects = removals([...here, { organization: 'charlie', address, enode }]).map(({ subject }) => subject);
     expect(subjects).toEqual(addressesOf([echo]));
   });
 });

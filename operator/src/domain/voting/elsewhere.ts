@@ -32,7 +32,7 @@ export interface Electorate {
 }
 
 /** A vote for the hosted validators to take. `obstacle` explains why it is withheld. */
-export interface Question extends Pick<Ballot, 'subject' | 'goal' | 'confirmed'> {
+export interface PendingVote extends Pick<Ballot, 'subject' | 'goal' | 'confirmed'> {
   readonly obstacle?: 'not-connected' | 'never-declared' | undefined;
 }
 
@@ -41,39 +41,39 @@ export interface Question extends Pick<Ballot, 'subject' | 'goal' | 'confirmed'>
  * vote. A validator removed from the spec is voted out. One that was never declared needs confirmation, because it may
  * come from an imported network or have been declared in another cluster first.
  */
-export function questions(electorate: Electorate): Question[] {
+export function pendingVotes(electorate: Electorate): PendingVote[] {
   const { consortium, directory, set, proposals, connected } = electorate;
-  const { here, staying } = nodesHere(electorate);
-  const elsewhere = new Set(consortium.spec.validators.flatMap(({ address }) => address?.toLowerCase() ?? []));
+  const { here, staying } = hostedAddresses(electorate);
+  const remote = new Set(consortium.spec.validators.flatMap(({ address }) => address?.toLowerCase() ?? []));
   const declared = declaredAddresses(consortium, directory);
   const { annotations } = consortium.metadata;
-  const word = annotations?.[CONFIRM_REMOVAL_ANNOTATION]?.toLowerCase();
+  const confirmedRemoval = annotations?.[CONFIRM_REMOVAL_ANNOTATION]?.toLowerCase();
   const joining = annotations?.[CONFIRM_JOINING_ANNOTATION]?.toLowerCase();
   const left = allNodes(directory).flatMap(({ address, validator, leaving }) => (validator || leaving ? address : []));
-  const ask = (subject: string): Question => {
-    const question = { subject, confirmed: word === subject };
-    const seated = set.includes(subject);
-    if (here.has(subject)) return { ...question, goal: 'withdrawn' };
+  const voteOn = (subject: string): PendingVote => {
+    const vote = { subject, confirmed: confirmedRemoval === subject };
+    const inSet = set.includes(subject);
+    if (here.has(subject)) return { ...vote, goal: 'withdrawn' };
     // Vote in only a connected validator. One that is not running would immediately reduce fault tolerance.
-    if (elsewhere.has(subject))
-      return seated || connected.has(subject)
+    if (remote.has(subject))
+      return inSet || connected.has(subject)
         ? { subject, goal: 'in', confirmed: joining === subject }
-        : { ...question, goal: 'withdrawn', obstacle: 'not-connected' };
-    if (!declared || declared.has(subject)) return { ...question, goal: 'withdrawn' };
-    if (left.includes(subject) || word === subject) return { ...question, goal: 'out' };
-    return { ...question, goal: 'withdrawn', obstacle: seated ? 'never-declared' : undefined };
+        : { ...vote, goal: 'withdrawn', obstacle: 'not-connected' };
+    if (!declared || declared.has(subject)) return { ...vote, goal: 'withdrawn' };
+    if (left.includes(subject) || confirmedRemoval === subject) return { ...vote, goal: 'out' };
+    return { ...vote, goal: 'withdrawn', obstacle: inSet ? 'never-declared' : undefined };
   };
   // Withdraw the removal of a node that was deleted without a vote and then recreated.
   const returned = proposals.flatMap(([subject, authorize]) => (!authorize && staying.has(subject) ? subject : []));
-  const others = [...elsewhere, ...left, ...set, ...proposals.map(([subject]) => subject)];
-  return [...new Set([...returned, ...others.filter((subject) => !here.has(subject))])].sort().map(ask);
+  const others = [...remote, ...left, ...set, ...proposals.map(([subject]) => subject)];
+  return [...new Set([...returned, ...others.filter((subject) => !here.has(subject))])].sort().map(voteOn);
 }
 
 /**
  * Returns the addresses of all QuorumNodes, and of those not being deleted. A new node without a status is looked up by
  * name.
  */
-function nodesHere({ nodes, directory }: Electorate): Record<'here' | 'staying', ReadonlySet<string>> {
+function hostedAddresses({ nodes, directory }: Electorate): Record<'here' | 'staying', ReadonlySet<string>> {
   const members = allNodes(directory);
   const known = nodes.flatMap(({ metadata, status }) => {
     const named = members.filter(({ namespace, name }) => namespace === metadata.namespace && name === metadata.name);

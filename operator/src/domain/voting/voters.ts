@@ -1,6 +1,6 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { doorTarget } from '../workload/door-target.ts';
+import { gatewayTarget } from '../workload/door-target.ts';
 import type { VotingNode } from './ballot.ts';
 
 /** Annotation on a validator's QuorumNode that stops it from voting other nodes in or out. */
@@ -10,7 +10,7 @@ type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
 /** Selects the hosted nodes that are or may become validators. */
 export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
-  return witnesses(
+  return queryableNodes(
     informers,
     nodes.filter(({ spec, status }) => spec.role === 'Validator' || status?.validator),
   );
@@ -19,7 +19,7 @@ export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]):
 /**
  * Lists all hosted nodes with an address. Members also know the validator set, and a cluster may have no validators.
  */
-export function witnesses(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
+export function queryableNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
   return nodes
     .filter(({ status }) => status?.address !== undefined)
     .map((node) => ({
@@ -27,7 +27,7 @@ export function witnesses(informers: Informers, nodes: readonly QuorumNode[]): V
       organization: node.spec.organization,
       address: node.status!.address!,
       withholds: (node.metadata.annotations?.[WITHHOLD_VOTES_ANNOTATION] ?? 'false') !== 'false',
-      target: doorTarget(informers, node),
+      target: gatewayTarget(informers, node),
     }));
 }
 

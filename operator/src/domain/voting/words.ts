@@ -1,7 +1,7 @@
 import type { NewCondition } from '../../runtime/conditions.ts';
 import type { VotingReason } from '../reasons/voting.ts';
 import { type Decision, type Progress, SMALLEST_TOLERANT_SET } from './decide.ts';
-import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type Question } from './elsewhere.ts';
+import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type PendingVote } from './elsewhere.ts';
 
 /**
  * Formats a vote's progress, such as `2 votes (alpha, bravo), 3 required, no vote from delta`. Unknown validators
@@ -34,14 +34,14 @@ export interface Finding {
 }
 
 /** Outcome of a vote. `locked-out` means that it was skipped because another validator is being voted out. */
-export type Answer = Decision | { readonly kind: 'locked-out' };
+export type VoteOutcome = Decision | { readonly kind: 'locked-out' };
 
 /**
  * Describes the vote on a validator that has no QuorumNode in this cluster. Returns undefined if nothing is left to do.
  */
 export function findingOf(
-  question: Question,
-  answer: Answer,
+  question: PendingVote,
+  answer: VoteOutcome,
   consortium: string,
   organizations: ReadonlyMap<string, string>,
 ): Finding | undefined {

@@ -9,7 +9,7 @@ const ofCluster = {
 };
 
 /** Returns the required anti-affinity terms of a Tessera pod with this database. */
-function keptAway(environment: string, database: object): readonly unknown[] {
+function antiAffinityTerms(environment: string, database: object): readonly unknown[] {
   const digest = `@sha256:${'a'.repeat(64)}`;
   const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];
   const driver = { image: `driver${digest}` };
@@ -25,8 +25,8 @@ function keptAway(environment: string, database: object): readonly unknown[] {
 
 it('outside Development, Tessera avoids the hosts of its CloudNativePG Cluster', () => {
   const cluster = { clusterRef: { name: 'payloads' } };
-  expect(keptAway('Production', cluster)).toEqual([expect.anything(), ofCluster]);
-  expect(keptAway('Development', cluster)).toEqual([]);
+  expect(antiAffinityTerms('Production', cluster)).toEqual([expect.anything(), ofCluster]);
+  expect(antiAffinityTerms('Development', cluster)).toEqual([]);
 });
 
 it('outside Development, Tessera avoids the hosts of an in-cluster Postgres only if its labels are declared', () => {
@@ -37,9 +37,9 @@ it('outside Development, Tessera avoids the hosts of an in-cluster Postgres only
     namespaces: ['data'],
     labelSelector: { matchLabels: { app: 'postgres' } },
   };
-  expect(keptAway('Production', labelled)).toEqual([expect.anything(), ofServer]);
-  expect(keptAway('Production', { postgres })).toHaveLength(1);
-  expect(keptAway('Development', labelled)).toEqual([]);
+  expect(antiAffinityTerms('Production', labelled)).toEqual([expect.anything(), ofServer]);
+  expect(antiAffinityTerms('Production', { postgres })).toHaveLength(1);
+  expect(antiAffinityTerms('Development', labelled)).toEqual([]);
 });
 
 const prefersAmd64 = [

@@ -10,7 +10,7 @@ const HOSTNAME = 'kubernetes.io/hostname';
  * Keeps the consortium's node, Tessera and database pods on separate hosts.
  * @param database an additional database to avoid, whose pods lack the operator's labels
  */
-function apart(consortiumName: string, database: DatabasePods | undefined): Affinity['podAntiAffinity'] {
+function onSeparateHosts(consortiumName: string, database: DatabasePods | undefined): Affinity['podAntiAffinity'] {
   const consortium = { matchLabels: { [labels.consortium]: consortiumName } };
   return {
     requiredDuringSchedulingIgnoredDuringExecution: [
@@ -22,13 +22,13 @@ function apart(consortiumName: string, database: DatabasePods | undefined): Affi
           matchExpressions: [{ key: labels.component, operator: 'In', values: ['node', 'tessera', 'postgres'] }],
         },
       },
-      ...(database ? [offMachinesOf(database)] : []),
+      ...(database ? [avoidHostsOf(database)] : []),
     ],
   };
 }
 
 /** A term without `namespaces` applies to the pod's own namespace. */
-function offMachinesOf({ namespace, labels: matchLabels }: DatabasePods): PodAffinityTerm {
+function avoidHostsOf({ namespace, labels: matchLabels }: DatabasePods): PodAffinityTerm {
   return {
     topologyKey: HOSTNAME,
     ...(namespace ? { namespaces: [namespace] } : {}),
@@ -57,7 +57,7 @@ export const REGION_LABEL = 'topology.kubernetes.io/region';
  * Restricts a pod to the regions. This also restricts its volume, which is provisioned where the pod is scheduled or
  * else pins the pod.
  */
-function within(regions: readonly string[]): Affinity['nodeAffinity'] {
+function withinRegions(regions: readonly string[]): Affinity['nodeAffinity'] {
   const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
   return {
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [expression] }] },
@@ -95,10 +95,10 @@ export function podAffinity({ environment, consortium, role, regions, database, 
   affinity?: Affinity;
 } {
   const podAntiAffinity = {
-    ...(environment === 'Production' ? apart(consortium, database) : {}),
+    ...(environment === 'Production' ? onSeparateHosts(consortium, database) : {}),
     ...(role === 'Validator' ? acrossZones(consortium) : {}),
   };
-  const nodeAffinity = { ...(regions.length > 0 ? within(regions) : {}), ...architecturePreference([image]) };
+  const nodeAffinity = { ...(regions.length > 0 ? withinRegions(regions) : {}), ...architecturePreference([image]) };
   const affinity: Affinity = {
     ...(Object.keys(nodeAffinity).length > 0 ? { nodeAffinity } : {}),
     ...(Object.keys(podAntiAffinity).length > 0 ? { podAntiAffinity } : {}),

@@ -1,5 +1,5 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { namespaceOfHost, type PolicyPeer, peersOfHost, podsHere } from './network-policy.ts';
+import { namespaceOfHost, type PolicyPeer, peersOfHost, podsInOwnNamespace } from './network-policy.ts';
 
 /** The fields of `spec.database` that locate a server. An HsmSigner has no `clusterRef`. */
 export type DeclaredDatabase = Pick<TesseraNode['spec']['database'], 'clusterRef' | 'postgres'>;
@@ -26,6 +26,6 @@ export function databasePods({ clusterRef, postgres }: DeclaredDatabase): Databa
 
 /** Returns the NetworkPolicy peers for a database. Empty for an embedded database. */
 export function databasePeers({ clusterRef, postgres }: DeclaredDatabase): PolicyPeer[] {
-  if (clusterRef) return [podsHere(ofCluster(clusterRef))];
+  if (clusterRef) return [podsInOwnNamespace(ofCluster(clusterRef))];
   return postgres ? peersOfHost(postgres.host, postgres.cidrs, postgres.podLabels) : [];
 }

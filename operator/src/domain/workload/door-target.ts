@@ -2,17 +2,17 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
-import type { DoorTarget } from '../gateway-client/client.ts';
+import type { GatewayTarget } from '../gateway-client/client.ts';
 import { podName } from './pod.ts';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
 /** Returns the address of a node's gateway, or undefined while its pod has no IP address. */
-export function doorTarget(informers: Informers, node: QuorumNode): DoorTarget | undefined {
+export function gatewayTarget(informers: Informers, node: QuorumNode): GatewayTarget | undefined {
   const { name, namespace } = node.metadata;
   const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
-  const authority = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
-  const caBundle = authority?.data?.['ca.crt'];
+  const ca = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
+  const caBundle = ca?.data?.['ca.crt'];
   const address = pod?.status?.podIP;
   if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;
   return { address, servername: `${name}.${namespace}.svc`, caBundle };

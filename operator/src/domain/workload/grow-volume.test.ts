@@ -12,39 +12,39 @@ async function grown(
   size: string,
   refusal?: KubeApiError,
   cached = true,
-): Promise<{ asked: unknown[]; told: EventNote[] }> {
-  const [asked, told]: [unknown[], EventNote[]] = [[], []];
+): Promise<{ patches: unknown[]; notes: EventNote[] }> {
+  const [patches, notes]: [unknown[], EventNote[]] = [[], []];
   const deps = {
     informers: { of: () => ({ get: () => (cached ? claim : undefined) }) },
     client: {
       get: async () => claim,
       patch: async (...[, , change]: unknown[]) => {
-        asked.push(change);
+        patches.push(change);
         if (refusal) throw refusal;
       },
     },
-    events: { event: (_: unknown, note: EventNote) => told.push(note) },
+    events: { event: (_: unknown, note: EventNote) => notes.push(note) },
   } as unknown as ControllerDeps;
   await growVolume(deps, quorumNode(), 'data-alpha-validator-0', size);
-  return { asked, told };
+  return { patches, notes };
 }
 const error = (code: number, message: string) => new KubeApiError({ code, reason: 'x', message, request: 'PATCH' });
 
 it('patches the PVC for a larger size and leaves a large enough PVC alone', async () => {
   expect(await grown('20Gi')).toEqual({
-    asked: [{ spec: { resources: { requests: { storage: '20Gi' } } } }],
-    told: [],
+    patches: [{ spec: { resources: { requests: { storage: '20Gi' } } } }],
+    notes: [],
   });
-  for (const size of ['10240Mi', '5Gi']) expect(await grown(size)).toEqual({ asked: [], told: [] });
+  for (const size of ['10240Mi', '5Gi']) expect(await grown(size)).toEqual({ patches: [], notes: [] });
 });
 
 it("reads an uncached PVC, such as a signer's unlabelled one, from the API server", async () => {
-  expect((await grown('20Gi', undefined, false)).asked).toHaveLength(1);
+  expect((await grown('20Gi', undefined, false)).patches).toHaveLength(1);
 });
 
 it('reports a refusal as an event and throws on a transient error', async () => {
-  const { told } = await grown('20Gi', error(403, 'the storageclass that provisions the pvc must support resize'));
-  expect(told).toMatchObject([
+  const { notes } = await grown('20Gi', error(403, 'the storageclass that provisions the pvc must support resize'));
+  expect(notes).toMatchObject([
     {
       type: 'Warning',
       reason: 'VolumeNotGrown',

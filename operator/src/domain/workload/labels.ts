@@ -10,7 +10,7 @@ export type Component =
   | 'consortium'
   | 'backup';
 
-export interface ChildOf {
+export interface ChildIdentity {
   readonly program: 'goquorum' | 'tessera' | 'hsm-signer' | 'postgres' | 'backup';
   /** Name of the custom resource. */
   readonly instance: string;
@@ -23,7 +23,7 @@ export interface ChildOf {
 }
 
 /** Labels of every child object and pod. */
-export function childLabels(child: ChildOf): Record<string, string> {
+export function childLabels(child: ChildIdentity): Record<string, string> {
   return {
     [labels.managedBy]: MANAGED_BY,
     [labels.name]: child.program,
@@ -37,6 +37,6 @@ export function childLabels(child: ChildOf): Record<string, string> {
 }
 
 /** The immutable subset of labels by which Services, NetworkPolicies and StatefulSets select a resource's pods. */
-export function selectorLabels(child: Pick<ChildOf, 'instance' | 'component'>): Record<string, string> {
+export function selectorLabels(child: Pick<ChildIdentity, 'instance' | 'component'>): Record<string, string> {
   return { [labels.instance]: child.instance, [labels.component]: child.component };
 }

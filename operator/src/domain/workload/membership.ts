@@ -47,13 +47,13 @@ export function tesseraNamespaceOf(
 }
 
 /** Allowed namespace of a resource: the organization's (`Shared`), its Tesseras' (`Namespace`), or either. */
-export type Place = 'Shared' | 'Namespace' | 'Either';
+export type NamespaceRule = 'Shared' | 'Namespace' | 'Either';
 
 /** Finds the first mismatch between a resource and its Consortium. The message names both values. */
 export function membershipFinding(
   member: Member,
   consortium: Consortium | undefined,
-  place: Place = 'Shared',
+  place: NamespaceRule = 'Shared',
 ): MembershipFinding | undefined {
   const { spec } = member;
   if (!consortium) {
@@ -94,7 +94,7 @@ function namespaceProblem(
   { metadata }: Member,
   consortium: Consortium,
   organization: Organization,
-  place: Place,
+  place: NamespaceRule,
 ): string | undefined {
   const home = namespaceOf(consortium, organization);
   const segment = place === 'Namespace' ? segmentNamespace(home) : tesseraNamespaceOf(consortium, organization);

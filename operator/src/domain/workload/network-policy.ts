@@ -28,7 +28,7 @@ export function podsIn(namespace: string, podLabels?: Readonly<Record<string, st
 }
 
 /** Selects pods by label in the policy's own namespace. */
-export function podsHere(podLabels: Readonly<Record<string, string>>): PolicyPeer {
+export function podsInOwnNamespace(podLabels: Readonly<Record<string, string>>): PolicyPeer {
   return { podSelector: { matchLabels: podLabels } };
 }
 

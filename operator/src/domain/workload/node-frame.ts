@@ -39,7 +39,7 @@ export function frameSelector(frame: Pick<NodeFrame, 'name'>): Record<string, st
 }
 
 /** Host names of the node's gateway, most used first. */
-export function doorNames(frame: Pick<NodeFrame, 'name' | 'namespace' | 'signer'>, clusterDomain: string): string[] {
+export function gatewayNames(frame: Pick<NodeFrame, 'name' | 'namespace' | 'signer'>, clusterDomain: string): string[] {
   const names = [frame.name, ...(frame.signer ? [frame.signer] : [])];
   return names.flatMap((name) => serviceNames(name, frame.namespace, clusterDomain));
 }

@@ -6,7 +6,7 @@ export function organizationLabels(consortium: string, organization: string): Re
 }
 
 /** The organization and namespace that a manifest belongs to. */
-export interface Place {
+export interface OrganizationScope {
   readonly consortium: string;
   readonly organization: string;
   readonly namespace: string;

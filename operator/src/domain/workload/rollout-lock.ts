@@ -1,5 +1,5 @@
 /** The lock expires after this time if its holder does not come back, so that other restarts can proceed. */
-const LONGEST_MS = 15 * 60_000;
+const MAX_HOLD_MS = 15 * 60_000;
 
 /**
  * Allows one Tessera restart at a time per consortium. It covers only the gap between deleting a pod and seeing that in
@@ -52,7 +52,7 @@ export class RolloutLock {
   #holder(consortium: string) {
     const holder = this.#holders.get(consortium);
     if (!holder) return undefined;
-    if (this.#now().getTime() - holder.since <= LONGEST_MS) return holder;
+    if (this.#now().getTime() - holder.since <= MAX_HOLD_MS) return holder;
     this.#holders.delete(consortium);
     return undefined;
   }

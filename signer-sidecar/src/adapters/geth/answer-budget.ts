@@ -8,7 +8,7 @@ const MIB = 1024 * 1024;
 /**
  * Size limit of all responses to one request. Parsing and writing a response takes several times its size in memory.
  */
-export const MAX_ANSWER_BYTES = 32 * MIB;
+export const MAX_RESPONSE_BYTES = 32 * MIB;
 
 /** Size limit of a response to the gateway's own call, such as a full block for the ledger. */
 const MAX_OWN_BYTES = 48 * MIB;
@@ -17,7 +17,7 @@ const MAX_OWN_BYTES = 48 * MIB;
  * Memory for responses that are being read from a node or wait for a client. There is one pool per process. The largest
  * allowed response still fits while another user holds a full share.
  */
-export const answerMemory = new MemoryPool({ limit: 66 * MIB, reserve: 14 * MIB, share: 0.5 });
+export const responseMemory = new MemoryPool({ limit: 66 * MIB, reserve: 14 * MIB, share: 0.5 });
 
 /** A response to a user up to this size is never refused, because the error would be as large. */
 const TINY_BYTES = 1024;
@@ -26,7 +26,7 @@ const TINY_BYTES = 1024;
 const OWN_BYTES = 512 * 1024;
 
 /** Memory accounting for one response while it is read from a node. */
-export interface Reading {
+export interface MeteredRead {
   /** @returns the error if the response must be abandoned. Its bytes are then already released. */
   add(bytes: number): RpcError | undefined;
   /** @param kept whether the response is complete and stays in memory */
@@ -37,25 +37,25 @@ export interface Reading {
  * Starts accounting for a response.
  * @param abort called when the response is evicted for another request
  */
-export type Meter = (abort: (error: RpcError) => void) => Reading;
+export type Meter = (abort: (error: RpcError) => void) => MeteredRead;
 
 /** The bytes that were read for one part of a request. */
 interface Scope {
-  readonly budget: AnswerBudget;
+  readonly budget: ResponseBudget;
   bytes: number;
 }
 
 const scopes = new AsyncLocalStorage<Scope>();
 
 /** One request's memory budget for node responses. The owner must call `close`. */
-export class AnswerBudget {
+export class ResponseBudget {
   readonly #charge: Charge;
   readonly #aborts = new Set<() => void>();
   #closed = false;
   #last: Promise<unknown> | undefined;
 
   /** @param user `identityKey`; undefined for another gateway */
-  constructor(user?: string, pool: MemoryPool = answerMemory) {
+  constructor(user?: string, pool: MemoryPool = responseMemory) {
     this.#charge = pool.open(user);
   }
 
@@ -97,7 +97,7 @@ export class AnswerBudget {
   }
 
   /** Runs `work` after the request's earlier work, so that the results of a batch do not compete for its budget. */
-  inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+  enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#last === undefined ? work() : this.#last.then(work, work);
     // Drop the result, so that the budget does not keep it in memory.
     this.#last = result.then(ignore, ignore);
@@ -114,12 +114,12 @@ export class AnswerBudget {
   #take(bytes: number, total: number): RpcError | undefined {
     if (this.#closed) return total <= TINY_BYTES ? undefined : memoryExhausted();
     if (total <= TINY_BYTES) this.#charge.force(bytes);
-    else if (this.#charge.bytes + bytes > MAX_ANSWER_BYTES) return answerTooLarge(MAX_ANSWER_BYTES);
+    else if (this.#charge.bytes + bytes > MAX_RESPONSE_BYTES) return answerTooLarge(MAX_RESPONSE_BYTES);
     else if (!this.#charge.take(bytes)) return memoryExhausted();
     return undefined;
   }
 
-  #read(scope: Scope, abort: (error: RpcError) => void): Reading {
+  #read(scope: Scope, abort: (error: RpcError) => void): MeteredRead {
     let total = 0;
     const end = (kept: boolean) => {
       if (!this.#aborts.delete(evict)) return;
@@ -150,7 +150,7 @@ export class AnswerBudget {
 /** Creates a meter for sends and the gateway's own calls. These can evict users' large reads and are never evicted. */
 export function ownMeter(maxBytes: number = MAX_OWN_BYTES): Meter {
   return () => {
-    const charge = answerMemory.open(undefined);
+    const charge = responseMemory.open(undefined);
     const add = (bytes: number) => {
       const total = charge.bytes + bytes;
       if (total <= OWN_BYTES) charge.force(bytes);
@@ -169,7 +169,7 @@ export function ownMeter(maxBytes: number = MAX_OWN_BYTES): Meter {
  * @throws RpcError `answer_too_large`, `memory_exhausted`
  */
 export function charged(text: string): string {
-  const reading = AnswerBudget.current()?.(ignore);
+  const reading = ResponseBudget.current()?.(ignore);
   const refusal = reading?.add(text.length);
   if (refusal !== undefined) throw refusal;
   reading?.end(true);

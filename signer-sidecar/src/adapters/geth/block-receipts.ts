@@ -16,7 +16,7 @@ export interface BlockReceipt {
 }
 
 /** Minimum number of receipts needed from a block for a whole-block read to be cheaper than single calls. */
-export const WORTH_A_BLOCK = 32;
+export const MIN_RECEIPTS_PER_BLOCK = 32;
 
 const QUERY =
   'query($hash: Bytes32) { block(hash: $hash) { transactions { hash status gasUsed createdContract { address } } } }';
@@ -31,7 +31,7 @@ const transaction = z.object({
   gasUsed: long,
   createdContract: z.object({ address: z.string() }).nullable(),
 });
-const answer = z.object({
+const responseSchema = z.object({
   errors: z.never().optional(),
   data: z.object({ block: z.object({ transactions: z.array(transaction) }) }),
 });
@@ -49,7 +49,7 @@ export async function readBlockReceipts(
   // Before Byzantium a receipt has no status, and GraphQL reports every transaction as failed.
   if (receipt?.status === undefined) return undefined;
   const { blockHash, blockNumber, transactionHash, status, gasUsed } = receipt as BlockReceipt;
-  const { data } = answer.safeParse(await graphql({ query: QUERY, variables: { hash: blockHash } }));
+  const { data } = responseSchema.safeParse(await graphql({ query: QUERY, variables: { hash: blockHash } }));
   const receipts = data?.data.block.transactions.map((one) => ({
     blockHash,
     blockNumber,

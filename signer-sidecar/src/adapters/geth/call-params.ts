@@ -1,12 +1,12 @@
 /** Converts the transaction of a simulated call from the forms that clients send to the form that GoQuorum reads. */
 import { invalidParams } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
-import { asksNothingPrivate, isValidPrivateField } from '../../base/private-args.ts';
+import { isDefaultPrivateField, isValidPrivateField } from '../../base/private-args.ts';
 
 const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
 
 /** Returns the transaction of a simulated call, or undefined for other methods and malformed parameters. */
-export function simulatedBy({
+export function simulatedTransaction({
   method,
   params,
 }: Pick<RpcCall, 'method' | 'params'>): Record<string, unknown> | undefined {
@@ -21,14 +21,14 @@ export function simulatedBy({
  * @throws RpcError -32602 when `data` and `input` differ
  */
 export function normalizedParams(call: Pick<RpcCall, 'method' | 'params'>): RpcCall['params'] {
-  const given = simulatedBy(call);
+  const given = simulatedTransaction(call);
   if (given === undefined) return call.params;
   const kept: [string, unknown][] = [];
   let data: unknown;
   for (const [key, value] of Object.entries(given)) {
     if (!/^(data|input)$/i.test(key)) {
       const isIgnored =
-        asksNothingPrivate(key, value) || (call.method === 'eth_call' && isValidPrivateField(key, value));
+        isDefaultPrivateField(key, value) || (call.method === 'eth_call' && isValidPrivateField(key, value));
       if (!isIgnored) kept.push([key, value]);
     } else if (value !== null) {
       const bytes = value === '' ? '0x' : value;

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { MAX_ANSWER_BYTES } from './answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from './answer-budget.ts';
 import { CallSocket } from './call-socket.ts';
 import { Upstream } from './upstream.ts';
 
@@ -68,7 +68,7 @@ test('other methods and large calls stay on HTTP', async () => {
 test.each<[string, (socket: WebSocket) => void]>([
   ['breaks', (socket) => socket.terminate()],
   ['carries something that is not JSON', (socket) => socket.send('<html>')],
-  ['carries an oversized response', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0'))],
+  ['carries an oversized response', (socket) => socket.send(Buffer.alloc(MAX_RESPONSE_BYTES + 1, '0'))],
 ])('calls are repeated over HTTP when the socket %s', async (_, fault) => {
   const { waiting, socket } = await busyUpstream();
   fault(socket);
@@ -76,7 +76,7 @@ test.each<[string, (socket: WebSocket) => void]>([
 });
 
 test('fails with node_unavailable when a call times out', async () => {
-  const socket = new CallSocket(`ws://${(await startNode()).host}`, { timeoutMs: 50, maxAnswerBytes: 1_000 });
+  const socket = new CallSocket(`ws://${(await startNode()).host}`, { timeoutMs: 50, maxResponseBytes: 1_000 });
   onTestFinished(() => socket.close());
   const failure = await vi.waitUntil(() => socket.pass(call('held')).catch((error: unknown) => error), 30_000);
   expect(failure).toMatchObject({ data: { reason: 'node_unavailable' } });

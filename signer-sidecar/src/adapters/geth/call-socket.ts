@@ -22,14 +22,14 @@ interface Pending {
 
 export class CallSocket {
   readonly #url: string;
-  readonly #limits: { timeoutMs: number; maxAnswerBytes: number };
+  readonly #limits: { timeoutMs: number; maxResponseBytes: number };
   readonly #pending = new Map<unknown, Pending>();
   #webSocket: WebSocket | undefined;
   #socket: Socket | undefined;
   #connectAfter = 0;
   #lastId = 0;
 
-  constructor(url: string, limits: { timeoutMs: number; maxAnswerBytes: number }) {
+  constructor(url: string, limits: { timeoutMs: number; maxResponseBytes: number }) {
     this.#url = url;
     this.#limits = limits;
   }
@@ -70,13 +70,13 @@ export class CallSocket {
     const options = {
       perMessageDeflate: false,
       handshakeTimeout: RECONNECT_MS,
-      maxPayload: this.#limits.maxAnswerBytes,
+      maxPayload: this.#limits.maxResponseBytes,
     };
     const webSocket = new WebSocket(this.#url, options);
     webSocket.on('upgrade', ({ socket }) => {
       this.#socket = socket;
     });
-    webSocket.on('message', (message) => this.#answer(webSocket, message.toString()));
+    webSocket.on('message', (message) => this.#onMessage(webSocket, message.toString()));
     webSocket.on('error', () => webSocket.terminate());
     webSocket.on('close', () => {
       this.#webSocket = undefined;
@@ -86,7 +86,7 @@ export class CallSocket {
     return webSocket;
   }
 
-  #answer(webSocket: WebSocket, text: string): void {
+  #onMessage(webSocket: WebSocket, text: string): void {
     try {
       const answer = JSON.parse(text) as { id: unknown };
       const pending = this.#take(answer.id);

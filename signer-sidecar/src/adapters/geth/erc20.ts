@@ -34,26 +34,32 @@ export function transferRecipient(data: string): string | undefined {
  * @throws RpcError when there is no token at that address
  */
 export async function balanceOf(chain: ChainClient, token: string, owner: string, block = 'latest'): Promise<bigint> {
-  return BigInt(`0x${await ask(chain, token, `${SELECTOR.balanceOf}${word(owner)}`, 'balanceOf', block)}`);
+  return BigInt(`0x${await callToken(chain, token, `${SELECTOR.balanceOf}${word(owner)}`, 'balanceOf', block)}`);
 }
 
 /** @throws RpcError when the contract does not return valid decimals */
 export async function decimals(chain: ChainClient, token: string): Promise<number> {
-  const value = BigInt(`0x${await ask(chain, token, SELECTOR.decimals, 'decimals', 'latest')}`);
+  const value = BigInt(`0x${await callToken(chain, token, SELECTOR.decimals, 'decimals', 'latest')}`);
   if (value > 77n) throw notAToken(token, 'decimals');
   return Number(value);
 }
 
 /** @returns one word, 64 hex digits */
-async function ask(chain: ChainClient, to: string, data: string, what: string, block: string): Promise<string> {
+async function callToken(
+  chain: ChainClient,
+  to: string,
+  data: string,
+  functionName: string,
+  block: string,
+): Promise<string> {
   let answer: unknown;
   try {
     answer = await chain.call('eth_call', [{ to, data }, block]);
   } catch (error) {
-    if (error instanceof UpstreamRpcError) throw notAToken(to, what);
+    if (error instanceof UpstreamRpcError) throw notAToken(to, functionName);
     throw error;
   }
-  if (typeof answer !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(answer)) throw notAToken(to, what);
+  if (typeof answer !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(answer)) throw notAToken(to, functionName);
   return answer.slice(2, 66);
 }
 
@@ -65,7 +71,7 @@ export interface Log {
 }
 
 /** Whether the logs contain a Transfer event of the token from `owner`. */
-export function movedFrom(logs: readonly Log[], token: string, owner: string): boolean {
+export function hasTransferFrom(logs: readonly Log[], token: string, owner: string): boolean {
   return logs.some(
     ({ address, topics }) =>
       address.toLowerCase() === token && topics[0] === TRANSFER_TOPIC && topics[1]?.slice(2) === word(owner),
@@ -76,7 +82,7 @@ export function movedFrom(logs: readonly Log[], token: string, owner: string): b
  * Sums the token's Transfer events to `receiver`, in base units. The sum is below the amount sent if the token takes a
  * fee. Events are only as reliable as the token contract.
  */
-export function cameTo(logs: readonly Log[], token: string, receiver: string): bigint {
+export function amountReceived(logs: readonly Log[], token: string, receiver: string): bigint {
   return logs
     .filter(({ address, topics }) => address.toLowerCase() === token && topics[0] === TRANSFER_TOPIC)
     .filter(({ topics, data }) => topics[2]?.slice(2) === word(receiver) && /^0x[0-9a-fA-F]{64}$/.test(data))

@@ -22,11 +22,11 @@ test.each<[string, string, EvmVersion, number | undefined]>([
 
 test('gives generic advice when the probes fail, and probes again on the next error', async () => {
   let asked = 0;
-  const away = () => {
+  const unreachable = () => {
     asked += 1;
     return Promise.reject(new Error('away'));
   };
-  const chain = { call: away, batch: away };
+  const chain = { call: unreachable, batch: unreachable };
   const explain = () => withEvmVersion(chain, 'eth_call', { code: -32000, message: 'invalid opcode: SHR' });
   const { message, data } = await explain();
   expect(message).toMatch(/evmVersion "istanbul" .*genesis/);

@@ -2,7 +2,7 @@
  * Detects the solc `evmVersion` that a chain supports, and explains missing-opcode errors. Probing the node's EVM
  * follows forks as they activate and needs no copy of the genesis.
  */
-import type { ChainClient, UpstreamAnswer } from './upstream.ts';
+import type { ChainClient, UpstreamResponse } from './upstream.ts';
 import { UpstreamRpcError } from './upstream.ts';
 
 /** solc's names, oldest first. Forks that solc treats alike have the name that current compilers still accept. */
@@ -90,7 +90,7 @@ async function measure(chain: ChainClient): Promise<EvmVersion> {
 }
 
 /** @throws Error for a failure unrelated to the opcode, such as a timeout */
-function ran(answer: UpstreamAnswer): boolean {
+function ran(answer: UpstreamResponse): boolean {
   if ('result' in answer) return true;
   if (isMissingOpcode(answer.error.message)) return false;
   throw new Error(answer.error.message);

@@ -7,7 +7,7 @@ import { Contract, Interface, JsonRpcProvider } from 'ethers';
 import { type BaseError, ContractFunctionRevertedError, createPublicClient, http, parseAbi } from 'viem';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Web3 } from 'web3';
-import { advised, advisedText } from './node-advice.ts';
+import { textWithAdvice, withAdvice } from './node-advice.ts';
 
 const answer = (error: object) => ({
   jsonrpc: '2.0' as const,
@@ -15,7 +15,7 @@ const answer = (error: object) => ({
   error: error as { code: number; message: string },
 });
 const adviceFor = (method: string, code: number, message: string) =>
-  (advised(method, answer({ code, message })) as { error: { data: { action: string; retryable: boolean } } }).error
+  (withAdvice(method, answer({ code, message })) as { error: { data: { action: string; retryable: boolean } } }).error
     .data;
 
 test.each([
@@ -55,21 +55,21 @@ test.each([
   '{"jsonrpc":"2.0","id":1,"error":"no object"}',
   '{"error": no JSON',
 ])('leaves %s unchanged', (text) => {
-  expect(advisedText('eth_call', text)).toBe(text);
+  expect(textWithAdvice('eth_call', text)).toBe(text);
 });
 
 test('neither parses nor scans a long result', async ({ signal }) => {
   const text = `{"jsonrpc":"2.0","id":1,"result":"0x${'00'.repeat(20_000_000)}"}`;
   const parse = vi.spyOn(JSON, 'parse');
-  advisedText('eth_getLogs', text);
+  textWithAdvice('eth_getLogs', text);
   const parsedForResult = parse.mock.calls.length;
-  advisedText('eth_getLogs', JSON.stringify(answer({ code: -32000, message: 'filter not found' })));
+  textWithAdvice('eth_getLogs', JSON.stringify(answer({ code: -32000, message: 'filter not found' })));
   const parsedInAll = parse.mock.calls.length;
   parse.mockRestore();
   expect([parsedForResult, parsedInAll]).toEqual([0, 1]);
   // Merely scanning the text each time would read 40 TB, and the test would time out.
   for (let time = 0; time < 1_000_000 && !signal.aborted; time += 1) {
-    advisedText('eth_getLogs', text);
+    textWithAdvice('eth_getLogs', text);
     if (time % 100 === 0) await setImmediate();
   }
 });
@@ -100,9 +100,9 @@ describe('client libraries', () => {
     const [, who, kind] = request.url!.split('/') as [string, string, string];
     const outcome =
       call.method === 'eth_chainId' ? { result: '0x1' } : { error: errors[decodeURIComponent(kind)] ?? laterGeth };
-    const said = JSON.stringify({ jsonrpc: '2.0', id: call.id, ...outcome });
+    const body = JSON.stringify({ jsonrpc: '2.0', id: call.id, ...outcome });
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(who === 'door' ? advisedText(call.method, said) : said);
+    response.end(who === 'door' ? textWithAdvice(call.method, body) : body);
   });
   let origin: string;
 
@@ -122,15 +122,15 @@ describe('client libraries', () => {
       (error: Error) => error,
     );
   /** Extracts the class, code, message and decoded data of an error and its causes. */
-  const seen = (error: unknown): unknown => {
+  const summarize = (error: unknown): unknown => {
     // web3.js turns any object in `data` into a cause. For our advice, that cause is empty.
     if (!(error instanceof Error) || error.message === 'Error') return undefined;
     const { code, reason, revert, data, shortMessage, errorName, errorArgs } = error as Error & Record<string, unknown>;
     const decoded = typeof data === 'object' && data !== null && 'errorName' in data ? data.errorName : undefined;
     const bytes = typeof data === 'string' ? data : decoded;
-    const words = [code, reason, shortMessage ?? error.message, revert, bytes, errorName, errorArgs];
-    const plain = JSON.parse(JSON.stringify(words, (_, value) => (typeof value === 'bigint' ? `${value}` : value)));
-    return [error.constructor.name, ...plain, seen(error.cause)];
+    const fields = [code, reason, shortMessage ?? error.message, revert, bytes, errorName, errorArgs];
+    const plain = JSON.parse(JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? `${value}` : value)));
+    return [error.constructor.name, ...plain, summarize(error.cause)];
   };
   const ask: Record<string, (url: string) => Promise<unknown>[]> = {
     ethers: (url) => {
@@ -174,8 +174,8 @@ describe('client libraries', () => {
   describe.each(Object.keys(ask))('%s', (client) => {
     const same = Object.keys(errors).filter((kind) => client !== 'viem' || kind !== 'no reason');
     test.each(same)('throws the same error with and without advice for %s', async (kind) => {
-      const [node, door] = await Promise.all([answers(client, `node/${kind}`), answers(client, `door/${kind}`)]);
-      expect(door.map(seen)).toEqual(node.map(seen));
+      const [node, gateway] = await Promise.all([answers(client, `node/${kind}`), answers(client, `door/${kind}`)]);
+      expect(gateway.map(summarize)).toEqual(node.map(summarize));
     });
   });
 

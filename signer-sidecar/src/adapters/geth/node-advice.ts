@@ -12,67 +12,67 @@ export const USE_PRICE_ZERO =
   'Gas is free on this chain (eth_gasPrice is 0). Send a legacy transaction with gasPrice 0, or omit the fee fields.';
 
 /** Matched against GoQuorum's error messages, most of which come from geth. The first match wins. */
-const advice: { words: RegExp; action: string; retryable?: true; essential?: true }[] = [
+const advice: { pattern: RegExp; action: string; retryable?: true; essential?: true }[] = [
   {
-    words: /revert/i,
+    pattern: /revert/i,
     action: 'Check the function, arguments, sender and value. The contract rejected the call without a reason.',
   },
   {
-    words: /^invalid opcode: (opcode 0xfe|INVALID)/,
+    pattern: /^invalid opcode: (opcode 0xfe|INVALID)/,
     action:
       'Check the function and arguments. The contract executed INVALID, which Solidity before 0.8 uses for a failed assert.',
   },
-  { words: /^Gas price not 0/, action: USE_PRICE_ZERO, essential: true },
+  { pattern: /^Gas price not 0/, action: USE_PRICE_ZERO, essential: true },
   {
-    words: /^transaction type not supported/,
+    pattern: /^transaction type not supported/,
     action:
       'Sign a legacy transaction (type 0x0) with the gasPrice that eth_gasPrice reports, which is 0 where gas is free.',
   },
   {
-    words: /does not exist\/is not available|no ".*" subscription/i,
+    pattern: /does not exist\/is not available|no ".*" subscription/i,
     action:
       'This node version does not support the call. Check the version with web3_clientVersion, and use a node that supports it.',
   },
   {
-    words: /(filter|subscription) not found/i,
+    pattern: /(filter|subscription) not found/i,
     action:
       'Create a new filter or subscription. Both are removed when their WebSocket closes, and a filter expires after five minutes without a poll.',
   },
   {
-    words: /from > to|(start|end|begin) block|block range/i,
+    pattern: /from > to|(start|end|begin) block|block range/i,
     action:
       'Correct the block range. The first block must not be after the last, and neither may be after eth_blockNumber.',
   },
   {
-    words: /missing trie node|state (not found|unavailable|is missing)|retrieving state/i,
+    pattern: /missing trie node|state (not found|unavailable|is missing)|retrieving state/i,
     action: 'Query a more recent block, or use an archive node (spec.gcMode: Archive).',
   },
   {
-    words: /(block|header|transaction) .*not found|unknown block|not currently canonical/i,
+    pattern: /(block|header|transaction) .*not found|unknown block|not currently canonical/i,
     action:
       'Check the number or hash. If the block or transaction is recent, it may not have reached this node yet, so retry.',
     retryable: true,
   },
   {
-    words: /timeout|timed out|aborted|did not answer/i,
+    pattern: /timeout|timed out|aborted|did not answer/i,
     action: 'Request less at a time, for example fewer blocks, or retry when the node is less busy.',
     retryable: true,
   },
   {
-    words: /pool is full|too many concurrent/i,
+    pattern: /pool is full|too many concurrent/i,
     action: 'The node is overloaded. Retry in a few seconds.',
     retryable: true,
   },
-  { words: /already known/i, action: 'The node already has this transaction. Wait for its receipt.' },
+  { pattern: /already known/i, action: 'The node already has this transaction. Wait for its receipt.' },
   {
-    words: /nonce too low|replacement transaction/i,
+    pattern: /nonce too low|replacement transaction/i,
     action:
       'Sign the transaction again with the next unused nonce. Get it from eth_getTransactionCount for the block "pending".',
   },
-  { words: /insufficient (funds|balance)/i, action: 'Fund the sender, or send less.' },
-  { words: /price|\bfee\b/i, action: 'Sign the transaction again with the gas price that eth_gasPrice returns.' },
+  { pattern: /insufficient (funds|balance)/i, action: 'Fund the sender, or send less.' },
+  { pattern: /price|\bfee\b/i, action: 'Sign the transaction again with the gas price that eth_gasPrice returns.' },
   {
-    words: /\bgas\b/i,
+    pattern: /\bgas\b/i,
     action:
       "Change the gas limit. eth_estimateGas returns the amount needed, which must not exceed the block's gasLimit.",
   },
@@ -80,7 +80,7 @@ const advice: { words: RegExp; action: string; retryable?: true; essential?: tru
 
 /** Builds the `data` for a node's error. `reason` is always `node`, because `code` and `message` are passed through. */
 export function adviceOn(method: string, { code, message }: NodeError): ErrorData {
-  const found = code === codes.invalidParams ? undefined : advice.find(({ words }) => words.test(message));
+  const found = code === codes.invalidParams ? undefined : advice.find(({ pattern }) => pattern.test(message));
   const action =
     found?.action ?? `The node rejected this ${method} call. Correct the problem that the error message describes.`;
   return {
@@ -93,7 +93,7 @@ export function adviceOn(method: string, { code, message }: NodeError): ErrorDat
 }
 
 /** Adds advice to an error response. Existing `data` is kept, because clients decode revert data from it. */
-export function advised(method: string, response: RpcResponse): RpcResponse {
+export function withAdvice(method: string, response: RpcResponse): RpcResponse {
   if (!('error' in response) || typeof response.error?.message !== 'string') return response;
   const { error } = response;
   if (error.data !== undefined && error.data !== null) return response;
@@ -103,11 +103,11 @@ export function advised(method: string, response: RpcResponse): RpcResponse {
 /**
  * Applies `advised` to a response text, which is unchanged if nothing is added. Results can be long and are not parsed.
  */
-export function advisedText(method: string, text: string): string {
+export function textWithAdvice(method: string, text: string): string {
   if (/"(result|error)"\s*:/.exec(text)?.[1] !== 'error') return text;
   try {
     const response = JSON.parse(text) as RpcResponse;
-    const complete = advised(method, response);
+    const complete = withAdvice(method, response);
     return complete === response ? text : JSON.stringify(complete);
   } catch {
     return text;

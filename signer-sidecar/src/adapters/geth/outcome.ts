@@ -1,5 +1,5 @@
 /** Classifies a node's response to eth_sendRawTransaction. */
-import type { UpstreamAnswer } from './upstream.ts';
+import type { UpstreamResponse } from './upstream.ts';
 
 export type Outcome =
   /** The node has the transaction. `known` is true if it had it before this call. */
@@ -35,7 +35,7 @@ const patterns: [RegExp, Outcome['kind']][] = [
 /**
  * Unknown errors count as `later`: the transaction is kept and resent, and the error appears in metrics and the log.
  */
-export function outcomeOf(answer: UpstreamAnswer): Outcome {
+export function outcomeOf(answer: UpstreamResponse): Outcome {
   return outcome(answer, 'later');
 }
 
@@ -43,11 +43,11 @@ export function outcomeOf(answer: UpstreamAnswer): Outcome {
  * For a private transaction, unknown errors count as `refused`. They come from Tessera, which geth calls before the
  * transaction enters the pool.
  */
-export function privateOutcomeOf(answer: UpstreamAnswer): Outcome {
+export function privateOutcomeOf(answer: UpstreamResponse): Outcome {
   return outcome(answer, 'refused');
 }
 
-function outcome(answer: UpstreamAnswer, otherwise: 'later' | 'refused'): Outcome {
+function outcome(answer: UpstreamResponse, otherwise: 'later' | 'refused'): Outcome {
   if (!('error' in answer)) return { kind: 'accepted', known: false };
   const { message } = answer.error;
   const kind = patterns.find(([pattern]) => pattern.test(message))?.[1] ?? otherwise;

@@ -2,11 +2,11 @@ import { isAscii } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { Dispatcher } from 'undici';
 import { Spool } from '../../base/spool.ts';
-import type { Meter, Reading } from './answer-budget.ts';
+import type { Meter, MeteredRead } from './answer-budget.ts';
 
 const HEADERS = ['content-type', 'application/json'];
 
-export interface PostAnswer {
+export interface PostResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -25,10 +25,10 @@ function escaped(json: string): Buffer {
  * @throws RpcError when `meter` refuses the response, leaving the rest unread; undici's error for an incomplete
  * response
  */
-export function postJson(dispatcher: Dispatcher, path: string, body: Buffer, meter: Meter): Promise<PostAnswer> {
+export function postJson(dispatcher: Dispatcher, path: string, body: Buffer, meter: Meter): Promise<PostResponse> {
   return new Promise((resolve, reject) => {
     const spool = new Spool();
-    let reading: Reading | undefined;
+    let reading: MeteredRead | undefined;
     let decoder: StringDecoder | undefined;
     let status = 0;
     dispatcher.dispatch(

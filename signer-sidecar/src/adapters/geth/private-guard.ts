@@ -20,17 +20,17 @@ const privateFields = new Set([
 ]);
 
 /** Whether `value` contains a private transaction field at any depth that a call can have. */
-export function namesPrivateFields(value: unknown, depth = 0): boolean {
+export function hasPrivateFields(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null || depth > 64) return false;
-  if (Array.isArray(value)) return value.some((item) => namesPrivateFields(item, depth + 1));
+  if (Array.isArray(value)) return value.some((item) => hasPrivateFields(item, depth + 1));
   return Object.entries(value).some(
-    ([key, item]) => privateFields.has(key.toLowerCase()) || namesPrivateFields(item, depth + 1),
+    ([key, item]) => privateFields.has(key.toLowerCase()) || hasPrivateFields(item, depth + 1),
   );
 }
 
 /** @throws RpcError when a call that is passed to a node carries fields of private transactions */
 export function refusePrivate(params: unknown): void {
-  if (!namesPrivateFields(params)) return;
+  if (!hasPrivateFields(params)) return;
   throw privateRefused(
     'private transaction fields are supported only by eth_sendTransaction, eth_signTransaction, eth_call and, with privateFor, eth_estimateGas',
     "Check the fields' spelling and values, or omit them. GoQuorum has no privacy groups, so use privateFor instead of privacyGroupId.",

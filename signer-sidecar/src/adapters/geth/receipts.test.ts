@@ -4,7 +4,7 @@ import { receiptsOf } from './receipts.ts';
 import type { ChainClient } from './upstream.ts';
 
 /** A node that accepts `limit` calls per batch and has a receipt for every second transaction. */
-function nodeThatTakes(limit: number): { chain: ChainClient; requests: number[] } {
+function nodeWithBatchLimit(limit: number): { chain: ChainClient; requests: number[] } {
   const requests: number[] = [];
   const chain: ChainClient = {
     call: async () => null,
@@ -29,14 +29,14 @@ const expected = transactions.map(({ id }, index) =>
 );
 
 test('requests at most 50 receipts per batch', async () => {
-  const { chain, requests } = nodeThatTakes(1_000);
+  const { chain, requests } = nodeWithBatchLimit(1_000);
   expect(await receiptsOf(chain, transactions)).toEqual(expected);
   expect(requests).toEqual([50, 50, 20]);
 });
 
 test('splits batches that the node refuses, and fails if it refuses a single call', async () => {
-  expect(await receiptsOf(nodeThatTakes(7).chain, transactions)).toEqual(expected);
-  await expect(receiptsOf(nodeThatTakes(0).chain, transactions)).rejects.toMatchObject({
+  expect(await receiptsOf(nodeWithBatchLimit(7).chain, transactions)).toEqual(expected);
+  await expect(receiptsOf(nodeWithBatchLimit(0).chain, transactions)).rejects.toMatchObject({
     data: { reason: 'too_large' },
   });
 });

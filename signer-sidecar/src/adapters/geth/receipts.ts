@@ -1,9 +1,9 @@
 import type { MinedTransaction } from '../store/transactions.ts';
-import { WORTH_A_BLOCK } from './block-receipts.ts';
-import { type ChainClient, isTooMuch, type UpstreamAnswer } from './upstream.ts';
+import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
+import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from './upstream.ts';
 
 /** Another gateway accepts 100 calls per batch, unless its node is configured differently. */
-const ASK_AT_ONCE = 50;
+const BATCH_SIZE = 50;
 
 interface Receipt {
   blockNumber: string;
@@ -14,13 +14,16 @@ interface Receipt {
 type Call = Parameters<ChainClient['batch']>[0][number];
 
 /** Sends a batch, halving it while the request or response is too large. */
-export async function askInParts(chain: ChainClient, calls: Call[]): Promise<UpstreamAnswer[]> {
+export async function batchWithSplitting(chain: ChainClient, calls: Call[]): Promise<UpstreamResponse[]> {
   try {
     return await chain.batch(calls);
   } catch (error) {
-    if (!isTooMuch(error) || calls.length === 1) throw error;
+    if (!isBatchTooLarge(error) || calls.length === 1) throw error;
     const half = calls.length >> 1;
-    return [...(await askInParts(chain, calls.slice(0, half))), ...(await askInParts(chain, calls.slice(half)))];
+    return [
+      ...(await batchWithSplitting(chain, calls.slice(0, half))),
+      ...(await batchWithSplitting(chain, calls.slice(half))),
+    ];
   }
 }
 
@@ -32,10 +35,10 @@ export async function receiptsOf(
   const hashes = transactions.map(({ hash }) => hash);
   const receipts = await byBlock(chain, hashes);
   const rest = hashes.filter((hash) => !receipts.has(hash));
-  for (let at = 0; at < rest.length; at += ASK_AT_ONCE) {
-    const part = rest.slice(at, at + ASK_AT_ONCE);
+  for (let at = 0; at < rest.length; at += BATCH_SIZE) {
+    const part = rest.slice(at, at + BATCH_SIZE);
     const calls = part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const [index, answer] of (await askInParts(chain, calls)).entries()) {
+    for (const [index, answer] of (await batchWithSplitting(chain, calls)).entries()) {
       if ('error' in answer) throw new Error(`eth_getTransactionReceipt: ${answer.error.message}`);
       if (answer.result !== null) receipts.set(part[index]!, answer.result as Receipt);
     }
@@ -59,13 +62,13 @@ export async function receiptsOf(
 async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<Map<string, Receipt>> {
   const receipts = new Map<string, Receipt>();
   const open = new Set(hashes);
-  for (let sparse = 0; open.size >= WORTH_A_BLOCK && sparse < 2; ) {
+  for (let sparse = 0; open.size >= MIN_RECEIPTS_PER_BLOCK && sparse < 2; ) {
     const [next] = open;
     const block = await chain.blockReceipts?.(next!);
     if (block === undefined) break;
     const wanted = block.filter(({ transactionHash }) => open.delete(transactionHash));
     for (const receipt of wanted) receipts.set(receipt.transactionHash, receipt);
-    sparse = wanted.length < WORTH_A_BLOCK ? sparse + 1 : 0;
+    sparse = wanted.length < MIN_RECEIPTS_PER_BLOCK ? sparse + 1 : 0;
   }
   return receipts;
 }

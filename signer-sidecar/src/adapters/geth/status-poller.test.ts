@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { StatusPoller } from './status-poller.ts';
-import type { ChainClient, UpstreamAnswer } from './upstream.ts';
+import type { ChainClient, UpstreamResponse } from './upstream.ts';
 
 /** Polls a node that returns the given responses, and null for other methods. */
-function statusWith(answers: Readonly<Record<string, UpstreamAnswer>>) {
+function statusWith(answers: Readonly<Record<string, UpstreamResponse>>) {
   const chain: ChainClient = {
     call: async () => null,
     batch: async (calls) => calls.map(({ method }) => answers[method] ?? { result: null }),

@@ -1,7 +1,7 @@
 /** Builds the node's status from a batch of calls to geth. */
 
 import type { NodeStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
-import type { ChainClient, UpstreamAnswer } from './upstream.ts';
+import type { ChainClient, UpstreamResponse } from './upstream.ts';
 
 const MAX_AGE_MS = 2_000;
 /** Longer than geth takes to import a full block or to give up on a slow peer. */
@@ -9,13 +9,13 @@ const STALLED_AFTER_MS = 30_000;
 /** Number of recent blocks over which sealers are counted. */
 const SEALERS_WINDOW = 100;
 /** Any address works: geth must open the block's public and private state and read the trie in either case. */
-const ANYBODY = `0x${'0'.repeat(40)}`;
+const ZERO_ADDRESS = `0x${'0'.repeat(40)}`;
 const NO_SUCH_METHOD = -32601;
 
 const calls = {
   block: ['eth_getBlockByNumber', ['latest', false]],
   genesis: ['eth_getBlockByNumber', ['0x0', false]],
-  state: ['eth_getProof', [ANYBODY, [], 'latest']],
+  state: ['eth_getProof', [ZERO_ADDRESS, [], 'latest']],
   peers: ['admin_peers', []],
   nodeInfo: ['admin_nodeInfo', []],
   version: ['web3_clientVersion', []],
@@ -42,11 +42,11 @@ export class StatusPoller {
   /** Returns a status at most two seconds old. Concurrent callers share one poll. Never rejects. */
   get(): Promise<NodeStatus> {
     const now = performance.now();
-    if (this.#last === undefined || now - this.#last.at > MAX_AGE_MS) this.#last = { at: now, status: this.#look() };
+    if (this.#last === undefined || now - this.#last.at > MAX_AGE_MS) this.#last = { at: now, status: this.#poll() };
     return this.#last.status;
   }
 
-  async #look(): Promise<NodeStatus> {
+  async #poll(): Promise<NodeStatus> {
     const time = new Date().toISOString();
     const signer = this.#signer();
     const own = { time, configHash: this.#configHash, ...(signer === undefined ? {} : { signer }) };
@@ -56,7 +56,7 @@ export class StatusPoller {
         names.map((name) => ({ method: calls[name][0], params: [...calls[name][1]] })),
       );
       const answer = (name: Name) => resultOf(answers[names.indexOf(name)]!);
-      const headState = isThere(answers[names.indexOf('state')]!);
+      const headState = hasState(answers[names.indexOf('state')]!);
       const described = describe(answer);
       return {
         ...own,
@@ -98,7 +98,7 @@ export class StatusPoller {
 }
 
 /** Whether geth could read the requested state. Undefined if the node lacks the method. */
-function isThere(answer: UpstreamAnswer): boolean | undefined {
+function hasState(answer: UpstreamResponse): boolean | undefined {
   if (!('error' in answer)) return answer.result !== null;
   return answer.error.code === NO_SUCH_METHOD ? undefined : false;
 }
@@ -136,7 +136,7 @@ function nodeId(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }
 
-function resultOf(answer: UpstreamAnswer): unknown {
+function resultOf(answer: UpstreamResponse): unknown {
   return 'error' in answer || answer.result === null ? undefined : answer.result;
 }
 

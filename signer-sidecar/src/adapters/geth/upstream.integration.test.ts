@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { KnownNode, Nodes } from '../../domain/forward/nodes.ts';
-import { MAX_ANSWER_BYTES } from './answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from './answer-budget.ts';
 import { Upstream } from './upstream.ts';
 
 const PIECE = Buffer.alloc(1024 * 1024, '0');
@@ -44,7 +44,7 @@ test.each<[string, (upstream: Upstream) => Promise<unknown>]>([
   ['a batch', (upstream) => upstream.passBatch([call])],
   ["the gateway's own batch", (upstream) => upstream.batch([call, call])],
 ])('stops reading an oversized response to %s and keeps the node marked up', async (_, ask) => {
-  await expect(node.ask(ask)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
+  await expect(node.request(ask)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
   expect(sent).toBeLessThan(MAX_PIECES);
   expect(node.up).toBe(true);
 });
@@ -52,7 +52,7 @@ test.each<[string, (upstream: Upstream) => Promise<unknown>]>([
 test('closes the WebSocket on an oversized message without crashing the gateway', async () => {
   const sockets = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(sockets, 'listening');
-  sockets.on('connection', (socket) => socket.send(Buffer.alloc(MAX_ANSWER_BYTES + 1, '0')));
+  sockets.on('connection', (socket) => socket.send(Buffer.alloc(MAX_RESPONSE_BYTES + 1, '0')));
   const { port } = sockets.address() as AddressInfo;
   const own = { http: `http://127.0.0.1:${port}`, ws: `ws://127.0.0.1:${port}` };
   const nodes = new Nodes({ own, tls: () => ({}) as never, log: pino({ level: 'silent' }) });

@@ -12,7 +12,7 @@ import {
   upstreamUnavailable,
 } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
-import { AnswerBudget, charged, MAX_ANSWER_BYTES, type Meter, ownMeter } from './answer-budget.ts';
+import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from './answer-budget.ts';
 import { type BlockReceipt, readBlockReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
 import { adviceOn } from './node-advice.ts';
@@ -23,11 +23,11 @@ import { isScan, ScanQueue } from './scan-queue.ts';
  * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
  * node may have executed it.
  */
-export type UpstreamAnswer =
+export type UpstreamResponse =
   | { result: unknown }
   | { error: { code: number; message: string; data?: unknown }; unsure?: true };
 
-export function unsure(answer: UpstreamAnswer): UpstreamAnswer {
+export function unsure(answer: UpstreamResponse): UpstreamResponse {
   return 'error' in answer ? { ...answer, unsure: true } : answer;
 }
 
@@ -49,7 +49,7 @@ export interface ChainClient {
   /**
    * Sends one HTTP request and returns a result or error per call, in order. @throws RpcError, see `isBatchTooLarge`
    */
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]>;
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
   /**
    * Returns a client bound to one node, for calls whose results must be consistent, since another node may lag. Absent
    * if there is only one node.
@@ -63,7 +63,7 @@ export interface ChainClient {
 }
 
 /** Forwards users' calls to a node. */
-export interface CallPasser {
+export interface CallForwarder {
   /**
    * @returns the response text
    * @throws RpcError if the node does not respond
@@ -97,19 +97,19 @@ interface Lane {
 }
 
 /** Whether the request or its response was too large, so that a smaller batch may succeed. */
-export function isTooMuch(error: unknown): boolean {
+export function isBatchTooLarge(error: unknown): boolean {
   return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
 }
 
 /** Reasons with which a gateway reports that it is temporarily unavailable. Another gateway may succeed. */
-const passing = new Set(['node_unavailable', 'overloaded', 'draining', 'rate_limited']);
+const TRANSIENT_REASONS = new Set(['node_unavailable', 'overloaded', 'draining', 'rate_limited']);
 
-export class Upstream implements ChainClient, CallPasser {
+export class Upstream implements ChainClient, CallForwarder {
   /** For the gateway's own calls and for sends, which must not queue behind users' slow reads. */
   readonly #pool: Pool;
   readonly #readPool: Pool;
   readonly #path: string;
-  readonly #isDoor: boolean;
+  readonly #isGateway: boolean;
   readonly #callSocket: CallSocket | undefined;
   readonly #scans = new ScanQueue();
   #callsInFlight = 0;
@@ -118,12 +118,12 @@ export class Upstream implements ChainClient, CallPasser {
     const { origin, pathname, search } = new URL(url);
     const timeout = options.timeoutMs ?? 30_000;
     this.#path = pathname + search;
-    this.#isDoor = options.tls !== undefined;
-    const limits = { timeoutMs: timeout, maxAnswerBytes: MAX_SHARED_BYTES };
+    this.#isGateway = options.tls !== undefined;
+    const limits = { timeoutMs: timeout, maxResponseBytes: MAX_SHARED_BYTES };
     this.#callSocket = options.webSocketUrl === undefined ? undefined : new CallSocket(options.webSocketUrl, limits);
     const poolOptions: Pool.Options = {
       connections: options.connections ?? 64,
-      connect: options.tls === undefined ? { timeout: 2_000 } : doorConnector(options.tls),
+      connect: options.tls === undefined ? { timeout: 2_000 } : gatewayConnector(options.tls),
       headersTimeout: timeout,
       bodyTimeout: timeout,
       keepAliveTimeout: 30_000,
@@ -134,38 +134,38 @@ export class Upstream implements ChainClient, CallPasser {
 
   /** A batch has a lower size limit, because the caller can split it. */
   #ownLane(calls: { method: string }[]): Lane {
-    const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? AnswerBudget.current() : undefined;
-    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_ANSWER_BYTES : undefined) };
+    const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? ResponseBudget.current() : undefined;
+    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_RESPONSE_BYTES : undefined) };
   }
 
   /** Responses to sends are small. They are not charged to the request, whose budget may be spent. */
   #userLane(calls: RpcCall[]): Lane {
     if (calls.every(({ method }) => method === 'eth_sendRawTransaction')) return this.#ownLane(calls);
-    return { pool: this.#readPool, meter: AnswerBudget.current() ?? ownMeter(MAX_ANSWER_BYTES) };
+    return { pool: this.#readPool, meter: ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES) };
   }
 
   async call(method: string, params: unknown[]): Promise<unknown> {
     const request = { jsonrpc: '2.0', id: 1, method, params };
-    const answer = (await this.#post(request, this.#ownLane([request]))) as UpstreamAnswer;
+    const answer = (await this.#post(request, this.#ownLane([request]))) as UpstreamResponse;
     if ('error' in answer) throw new UpstreamRpcError(method, answer.error);
     return answer.result;
   }
 
-  async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
+  async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     if (calls.length === 0) return [];
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
     const answers = await this.#post(requests, this.#ownLane(calls));
     if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
-    const byId = new Map(answers.map((answer: { id: number }) => [answer.id, answer as unknown as UpstreamAnswer]));
-    const missing: UpstreamAnswer = { error: { code: codes.internal, message: 'the node did not answer this call' } };
+    const byId = new Map(answers.map((answer: { id: number }) => [answer.id, answer as unknown as UpstreamResponse]));
+    const missing: UpstreamResponse = { error: { code: codes.internal, message: 'the node did not answer this call' } };
     return calls.map((_, id) => byId.get(id) ?? missing);
   }
 
   async blockReceipts(transactionHash: string): Promise<BlockReceipt[] | undefined> {
     // A gateway does not serve its node's GraphQL.
-    if (this.#isDoor) return undefined;
+    if (this.#isGateway) return undefined;
     const graphql = async (request: object) =>
-      parse((await postJson(this.#pool, '/graphql', bytesOf(request), ownMeter(MAX_ANSWER_BYTES))).text);
+      parse((await postJson(this.#pool, '/graphql', bytesOf(request), ownMeter(MAX_RESPONSE_BYTES))).text);
     return this.call('eth_getTransactionReceipt', [transactionHash])
       .then((receipt) => readBlockReceipts(receipt as BlockReceipt | null, graphql))
       .catch(() => undefined);
@@ -190,7 +190,8 @@ export class Upstream implements ChainClient, CallPasser {
       this.#userLane([call]),
     );
     // Errors of a gateway without a node are short, so only short responses are parsed.
-    if (this.#isDoor && text.length < 2_000 && text.includes('"retryable":true')) this.#mustAnswer(parse(text));
+    if (this.#isGateway && text.length < 2_000 && text.includes('"retryable":true'))
+      this.#throwGatewayFailure(parse(text));
     return text;
   }
 
@@ -207,7 +208,7 @@ export class Upstream implements ChainClient, CallPasser {
 
   /** A timeout counts as busy, not down. The health check in `KnownNode` detects a hung node and aborts this wait. */
   #scan<Answer>(send: () => Promise<Answer>): Promise<Answer> {
-    return this.#scans.run(AnswerBudget.currentUser(), send).catch((error: Error) => {
+    return this.#scans.run(ResponseBudget.currentUser(), send).catch((error: Error) => {
       throw error.cause instanceof errors.HeadersTimeoutError ? nodeBusy() : error;
     });
   }
@@ -223,17 +224,17 @@ export class Upstream implements ChainClient, CallPasser {
 
   async #post(body: unknown, lane: Lane): Promise<unknown> {
     const answer = parse(await this.#text(body, lane));
-    for (const one of Array.isArray(answer) ? answer : [answer]) this.#mustAnswer(one);
+    for (const one of Array.isArray(answer) ? answer : [answer]) this.#throwGatewayFailure(one);
     return answer;
   }
 
-  #mustAnswer(answer: unknown): void {
-    if (!this.#isDoor) return;
+  #throwGatewayFailure(answer: unknown): void {
+    if (!this.#isGateway) return;
     const { error } = (answer ?? {}) as { error?: { data?: { reason?: unknown } } };
     const reason = error?.data?.reason;
-    if (typeof reason === 'string' && passing.has(reason))
+    if (typeof reason === 'string' && TRANSIENT_REASONS.has(reason))
       throw upstreamUnavailable(new Error(`the upstream gateway returned ${reason}`));
-    if (reason === 'answer_too_large') throw answerTooLarge(MAX_ANSWER_BYTES);
+    if (reason === 'answer_too_large') throw answerTooLarge(MAX_RESPONSE_BYTES);
     if (reason === 'memory_exhausted') throw memoryExhausted();
     if (reason === 'node_busy') throw nodeBusy();
   }
@@ -242,7 +243,7 @@ export class Upstream implements ChainClient, CallPasser {
     try {
       const { status, text } = await postJson(pool, this.#path, bytesOf(body), meter);
       if (status === 413) throw tooLargeForNode();
-      if (status !== 200 && !this.#isAnswer(status, text)) throw new Error(`HTTP ${status}`);
+      if (status !== 200 && !this.#isRpcResponse(status, text)) throw new Error(`HTTP ${status}`);
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
       if (text === '') throw new Error('empty response');
       return text;
@@ -256,8 +257,8 @@ export class Upstream implements ChainClient, CallPasser {
    * rejected certificate does not. A denied method does: marking that gateway down would abort all other pending
    * requests to it.
    */
-  #isAnswer(status: number, text: string): boolean {
-    if (!this.#isDoor) return false;
+  #isRpcResponse(status: number, text: string): boolean {
+    if (!this.#isGateway) return false;
     return status === 403 ? text.includes('"reason":"missing_scope"') : [500, 502, 503].includes(status);
   }
 
@@ -280,6 +281,6 @@ function parse(text: string): unknown {
   }
 }
 
-function doorConnector(tls: NonNullable<UpstreamOptions['tls']>): buildConnector.connector {
+function gatewayConnector(tls: NonNullable<UpstreamOptions['tls']>): buildConnector.connector {
   return (options, callback) => buildConnector({ ...tls(), timeout: 2_000 })(options, callback);
 }

@@ -59,7 +59,7 @@ function children(): number[] {
   return found;
 }
 
-async function expectGood(client: HsmClient, digest: Uint8Array, key = client.keys()[0]!): Promise<void> {
+async function expectValidSignature(client: HsmClient, digest: Uint8Array, key = client.keys()[0]!): Promise<void> {
   const { r, s, yParity } = await client.sign(key.id, digest);
   expect(BigInt(s)).toBeLessThanOrEqual(HALF_ORDER);
   const hex = `0x${Buffer.from(digest).toString('hex')}`;
@@ -81,7 +81,7 @@ describe('signing', () => {
 
   it('signs 500 random digests concurrently, each low-s and recovering to its key', async () => {
     const hsm = await startReady({ signTimeoutMs: 60_000 });
-    const jobs = Array.from({ length: 500 }, (_, i) => expectGood(hsm, randomBytes(32), hsm.keys()[i % 2]));
+    const jobs = Array.from({ length: 500 }, (_, i) => expectValidSignature(hsm, randomBytes(32), hsm.keys()[i % 2]));
     await Promise.all(jobs);
   });
 
@@ -92,7 +92,7 @@ describe('signing', () => {
       await expect(hsm.sign(id, new Uint8Array(length))).rejects.toMatchObject({ code: 'BAD_REQUEST' });
     }
     await expect(hsm.sign('00ff', randomBytes(32))).rejects.toMatchObject({ code: 'KEY_NOT_FOUND' });
-    await expectGood(hsm, randomBytes(32));
+    await expectValidSignature(hsm, randomBytes(32));
   });
 
   it('finishes pending signatures on stop, then refuses new ones', async () => {
@@ -143,7 +143,7 @@ describe('error reporting', () => {
       writeFileSync(token.pinFile, right);
       await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
       expect(logins()).toBe(2);
-      await expectGood(hsm, randomBytes(32));
+      await expectValidSignature(hsm, randomBytes(32));
       expect(logged.join('')).not.toContain('99999999');
       expect(logged.join('')).not.toContain(right.trim());
     } finally {
@@ -160,7 +160,7 @@ describe('an HSM process that dies or hangs', () => {
     let good = 0;
     const user = async (): Promise<void> => {
       for (let i = 0; i < 40; i++) {
-        await expectGood(hsm, randomBytes(32), key).then(
+        await expectValidSignature(hsm, randomBytes(32), key).then(
           () => good++,
           async (error) => {
             failed.push(error);
@@ -178,7 +178,7 @@ describe('an HSM process that dies or hangs', () => {
     expect(failed.length).toBeGreaterThan(0);
     for (const error of failed) expect(error).toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
-    await expectGood(hsm, randomBytes(32), key);
+    await expectValidSignature(hsm, randomBytes(32), key);
   });
 
   it('is killed and replaced when it hangs, and the request times out', async () => {
@@ -190,7 +190,7 @@ describe('an HSM process that dies or hangs', () => {
     await expect(hsm.sign(key.id, randomBytes(32))).rejects.toMatchObject({ code: 'HSM_TIMEOUT', retryable: true });
     await vi.waitFor(() => expect(children()).not.toContain(pid), 30_000);
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
-    await expectGood(hsm, randomBytes(32), key);
+    await expectValidSignature(hsm, randomBytes(32), key);
   });
 
   it('is replaced after a missed ping while idle', async () => {
@@ -207,7 +207,7 @@ describe('an HSM process that dies or hangs', () => {
     // The process crashes or reports a lost session, depending on which call finds the files missing.
     await vi.waitFor(() => expect(logged.join('')).toMatch(/HSM process (exited|failed)[\s\S]*HSM ready/), 30_000);
     await vi.waitFor(() => expect(hsm.ready()).toBe(true), 30_000);
-    await expectGood(hsm, randomBytes(32));
+    await expectValidSignature(hsm, randomBytes(32));
   });
 });
 

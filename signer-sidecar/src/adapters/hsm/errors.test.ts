@@ -36,12 +36,12 @@ test.each<[result: string, code: HsmErrorCode, retryable: boolean, words: RegExp
   // Unknown results, from a vendor or a later PKCS#11 version, may be transient.
   ['CKR_VENDOR_DEFINED_7:2147483655', 'HSM_FAILURE', true, /CKR_VENDOR_DEFINED_7/],
   ['the file is not there', 'HSM_FAILURE', false, /the file is not there/],
-])('maps %s to %s, retryable: %s', (result, code, retryable, words) => {
+])('maps %s to %s, retryable: %s', (result, code, retryable, pattern) => {
   const cause = new Error(`${result}\n    at pkcs11_binding.cpp:42`);
   const error = fromPkcs11(cause, 'C_Sign');
   expect(error).toMatchObject({ name: 'HsmError', code, retryable, cause });
   // The message names the step and the PKCS#11 result, and omits the binding's internals.
-  expect(error.message).toMatch(words);
+  expect(error.message).toMatch(pattern);
   expect(error.message).toMatch(/^C_Sign: /);
   if (result.startsWith('CKR_')) expect(error.message).toContain(result.split(':')[0]);
   expect(error.message).not.toContain('.cpp');

@@ -22,7 +22,7 @@ import { ensureKeys } from '../../domain/token/ensure-keys.ts';
 import { type AccountHsm, type HsmOptions, type HsmRecords, startHsm } from './client.ts';
 import { findSlot, login, openModule } from './module.ts';
 
-const patience = { timeout: 60_000, interval: 20 };
+const waitOptions = { timeout: 60_000, interval: 20 };
 let hsm: AccountHsm | undefined;
 afterEach(() => hsm?.stop());
 
@@ -30,7 +30,10 @@ async function start(options: HsmOptions, records: HsmRecords): Promise<AccountH
   const tuning = { healthIntervalMs: 200, passwordIterations: 1 };
   const started = await startHsm(options, pino({ level: 'silent' }), tuning, { testEntry: anyTestEntry, ...records });
   hsm = started;
-  await vi.waitFor(() => expect(started.ready() || started.idle(), started.lastError()?.message).toBe(true), patience);
+  await vi.waitFor(
+    () => expect(started.ready() || started.idle(), started.lastError()?.message).toBe(true),
+    waitOptions,
+  );
   return started;
 }
 
@@ -157,8 +160,8 @@ describe('on the stand-in', () => {
     const { keys, service, serial } = bench.record;
     expect(serial).toBe('');
     const started = await start(device.options(ACCOUNTS, { tokenSerial: serial }), { keys });
-    const atLogin = started.seenKeys!();
-    await vi.waitFor(() => expect(started.seenKeys!()).not.toBe(atLogin), patience);
+    const atLogin = started.observedKeys!();
+    await vi.waitFor(() => expect(started.observedKeys!()).not.toBe(atLogin), waitOptions);
     await expectSigns(keys[0]!);
     expect(touched()).toEqual(new Set([keys[0]!.id, service.keys[0]!.id]));
   });

@@ -11,14 +11,14 @@ import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
 import { type HsmClient, type HsmOptions, startHsm } from './client.ts';
 import { GoodPin } from './good-pin.ts';
-import { OwnPinMemory, type PinMemory } from './pin-memory.ts';
+import { LocalPinMemory, type PinMemory } from './pin-memory.ts';
 import { packDirectory } from './tar.ts';
 
 const TOKEN = { label: 'partition 7', serial: '0042', pin: 'service:correct horse' };
 const quick = { restartFirstMs: 20, restartMaxMs: 50, pinPollMs: 50, healthIntervalMs: 200 };
 const log = pino({ level: 'silent' });
 
-const away: PinMemory = {
+const unavailablePins: PinMemory = {
   mayTry: () => Promise.reject(new Error('the database is away')),
   tried: () => Promise.reject(new Error('the database is away')),
 };
@@ -42,51 +42,52 @@ async function start(pod: string, pins: PinMemory, options: HsmOptions = device.
 }
 const ready = () => vi.waitFor(() => expect(client!.ready()).toBe(true), 30_000);
 const fails = (code: string) => vi.waitFor(() => expect(client!.lastError()?.code).toBe(code), 30_000);
-const asked = (what: 'login' | 'refused') => device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
+const countInLog = (what: 'login' | 'refused') =>
+  device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
 
 it('reuses a PIN that logged in from this pod, across container and HSM restarts', async () => {
-  await start('one', new OwnPinMemory());
+  await start('one', new LocalPinMemory());
   await ready();
   for (let restart = 0; restart < 3; restart += 1) {
-    await start('one', away);
+    await start('one', unavailablePins);
     await ready();
   }
-  const before = asked('login');
+  const before = countInLog('login');
   device.control({ removed: 1 });
   await vi.waitFor(() => expect(client!.ready()).toBe(false), 30_000);
   device.control({ removed: 0, restart: 1 });
   await ready();
-  expect(asked('login')).toBe(before + 1);
+  expect(countInLog('login')).toBe(before + 1);
 });
 
 it('does not try an unproven PIN in a new pod or after the PIN file changes', async () => {
-  await start('one', new OwnPinMemory());
+  await start('one', new LocalPinMemory());
   await ready();
-  const before = asked('login');
-  await start('two', away);
+  const before = countInLog('login');
+  await start('two', unavailablePins);
   await fails('HSM_UNAVAILABLE');
   writeFileSync(device.pinFile(TOKEN.serial), 'service:slip');
-  await start('one', away);
+  await start('one', unavailablePins);
   await fails('HSM_UNAVAILABLE');
-  expect([asked('login'), asked('refused')]).toEqual([before, 0]);
+  expect([countInLog('login'), countInLog('refused')]).toEqual([before, 0]);
 });
 
 it('tries a PIN that was changed on the token once per pod, despite container restarts', async () => {
-  await start('one', new OwnPinMemory());
+  await start('one', new LocalPinMemory());
   await ready();
   await client!.stop();
   writeFileSync(join(device.directory, 'tokens', TOKEN.serial, 'token'), `${TOKEN.label}\nanother one\n`);
-  await start('one', away);
+  await start('one', unavailablePins);
   await fails('PIN_INCORRECT');
   for (let restart = 0; restart < 3; restart += 1) {
-    await start('one', away);
+    await start('one', unavailablePins);
     await fails('HSM_UNAVAILABLE');
   }
-  expect(asked('refused')).toBe(1);
+  expect(countInLog('refused')).toBe(1);
 });
 
 it('does not retry a refused PIN in any pod after the database goes down', async () => {
-  const shared = new OwnPinMemory();
+  const shared = new LocalPinMemory();
   for (const pod of ['one', 'two']) {
     await start(pod, shared);
     await ready();
@@ -98,28 +99,28 @@ it('does not retry a refused PIN in any pod after the database goes down', async
     await fails('PIN_INCORRECT');
   }
   for (const pod of ['one', 'two']) {
-    await start(pod, away);
+    await start(pod, unavailablePins);
     await fails('HSM_UNAVAILABLE');
   }
-  expect(asked('refused')).toBe(1);
+  expect(countInLog('refused')).toBe(1);
 });
 
 it('does not retry a proven PIN when the token reports a wrong attempt', async () => {
   const token = await makeTestToken();
   try {
     const { softhsm } = token.options;
-    await start('one', new OwnPinMemory(), token.options);
+    await start('one', new LocalPinMemory(), token.options);
     await ready();
     const wrong = join(token.directory, 'wrong-pin');
     writeFileSync(wrong, '00000000');
-    await start('two', new OwnPinMemory(), { ...token.options, pinFile: wrong });
+    await start('two', new LocalPinMemory(), { ...token.options, pinFile: wrong });
     await fails('PIN_INCORRECT');
     await client!.stop();
     // Each process unpacks its own token. Repack it so that later processes see the wrong attempt.
     writeFileSync(softhsm!.archiveFile, await packDirectory(join(softhsm!.directory, 'tokens')));
-    await start('one', away, token.options);
+    await start('one', unavailablePins, token.options);
     await fails('HSM_UNAVAILABLE');
-    await start('three', new OwnPinMemory(), token.options);
+    await start('three', new LocalPinMemory(), token.options);
     await ready();
   } finally {
     rmSync(token.directory, { recursive: true, force: true });

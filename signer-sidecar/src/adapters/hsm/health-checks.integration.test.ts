@@ -43,13 +43,13 @@ afterAll(async () => {
   device?.remove();
 });
 
-const patience = { timeout: 30_000, interval: 20 };
-const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), patience);
+const waitOptions = { timeout: 30_000, interval: 20 };
+const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), waitOptions);
 const signatures = (count: number) =>
-  vi.waitFor(() => expect(device.signed().length).toBeGreaterThanOrEqual(count), patience);
+  vi.waitFor(() => expect(device.signed().length).toBeGreaterThanOrEqual(count), waitOptions);
 
 /** Derives the test digests from the audit log alone, as an auditor would. */
-async function told(): Promise<string[]> {
+async function auditedDigests(): Promise<string[]> {
   const rows = await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY sequence');
   return rows.flatMap(({ entry }) => {
     const { digest, method, keyId, purpose } = JSON.parse(entry);
@@ -64,9 +64,9 @@ async function told(): Promise<string[]> {
 }
 
 /** Reads the signed digests before the log, so that a signature made before its audit entry can be caught. */
-async function expectTold(): Promise<void> {
+async function expectAudited(): Promise<void> {
   const signed = device.signed();
-  const digests = await told();
+  const digests = await auditedDigests();
   expect(signed.filter((digest) => !digests.includes(digest))).toEqual([]);
   expect(new Set(signed).size).toBe(signed.length);
 }
@@ -74,20 +74,20 @@ async function expectTold(): Promise<void> {
 test('signs a test digest after each login and idle period, with the audit entry written first', async () => {
   expect(signedAtLogin).toBe(1);
   await signatures(2 * PER_ENTRY + 1);
-  await expectTold();
+  await expectAudited();
   device.control({ restart: 1 });
-  await vi.waitFor(() => expect(device.log().filter((line) => line.startsWith('login'))).toHaveLength(3), patience);
+  await vi.waitFor(() => expect(device.log().filter((line) => line.startsWith('login'))).toHaveLength(3), waitOptions);
   await ready();
   await signatures(device.signed().length + 2);
-  await expectTold();
+  await expectAudited();
 });
 
 test('stays ready and reports NOT_TESTED without signing while the audit log is unavailable', async () => {
   await store.query('ALTER TABLE audit RENAME TO elsewhere');
-  const untested = () => vi.waitFor(() => expect(client.lastError()?.code).toBe('NOT_TESTED'), patience);
+  const untested = () => vi.waitFor(() => expect(client.lastError()?.code).toBe('NOT_TESTED'), waitOptions);
   await untested();
   device.control({ removed: 1 });
-  await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
+  await vi.waitFor(() => expect(client.ready()).toBe(false), waitOptions);
   const signed = device.signed().length; // earlier requests have finished by now
   device.control({ removed: 0, restart: 2 });
   await ready();
@@ -98,13 +98,13 @@ test('stays ready and reports NOT_TESTED without signing while the audit log is 
   await store.query('ALTER TABLE elsewhere RENAME TO audit');
   await signatures(signed + 2);
   expect(client.lastError()).toBeUndefined();
-  await expectTold();
+  await expectAudited();
 });
 
 test('a health check detects a token that fails to sign', async () => {
   device.control({ fail_sign: 0x30 });
-  await vi.waitFor(() => expect(client.ready()).toBe(false), patience);
-  await vi.waitFor(() => expect(client.lastError()?.code).toMatch(/^HSM_/), patience);
+  await vi.waitFor(() => expect(client.ready()).toBe(false), waitOptions);
+  await vi.waitFor(() => expect(client.lastError()?.code).toMatch(/^HSM_/), waitOptions);
   device.control({ fail_sign: 0 });
   await ready();
 });

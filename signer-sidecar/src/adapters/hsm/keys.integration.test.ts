@@ -38,8 +38,8 @@ afterAll(() => {
 it('a generated key can only sign', () => {
   const key = findPrivateKey(session, token.record.keys[0]!.id);
   const uses = ['sign', 'signRecover', 'decrypt', 'unwrap', 'derive'] as const;
-  const told = Object.assign({}, ...uses.map((use) => readAttribute(key, { [use]: null })));
-  expect(told).toEqual({ sign: true, signRecover: false, decrypt: false, unwrap: false, derive: false });
+  const reported = Object.assign({}, ...uses.map((use) => readAttribute(key, { [use]: null })));
+  expect(reported).toEqual({ sign: true, signRecover: false, decrypt: false, unwrap: false, derive: false });
 });
 
 it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
@@ -54,9 +54,9 @@ it.each(['decrypt', 'unwrap', 'signRecover', 'derive'])(
       { ...common, class: ObjectClass.PUBLIC_KEY, paramsEC, verify: true },
       { ...common, class: ObjectClass.PRIVATE_KEY, private: true, sensitive: true, extractable: false, ...uses },
     );
-    const told = new Map(listKeys().map((key) => [key.id, key.attributes.signOnly]));
+    const reported = new Map(listKeys().map((key) => [key.id, key.attributes.signOnly]));
     for (const half of [publicKey, privateKey]) half.destroy();
-    expect(told).toEqual(
+    expect(reported).toEqual(
       new Map([
         [token.record.keys[0]!.id, true],
         [id.toString('hex'), false],

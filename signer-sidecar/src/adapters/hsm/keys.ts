@@ -208,19 +208,19 @@ export function uncompressedPoint(point: Buffer): Buffer | undefined {
  * PrivateKey are avoided, because some turn any error into a default.
  */
 function readAttributes(key: SessionObject): HsmKeyAttributes {
-  const told = readEach(key, KEY_ATTRIBUTES);
+  const reported = readEach(key, KEY_ATTRIBUTES);
   // The exception is CKA_SIGN_RECOVER: PKCS#11 has no such mechanism for EC keys, and some modules omit the attribute for them.
-  const otherUse = (told.decrypt ?? true) || (told.unwrap ?? true) || (told.signRecover ?? false);
-  const [sign, derive] = [told.sign ?? false, told.derive ?? true];
+  const otherUse = (reported.decrypt ?? true) || (reported.unwrap ?? true) || (reported.signRecover ?? false);
+  const [sign, derive] = [reported.sign ?? false, reported.derive ?? true];
   return {
-    sensitive: told.sensitive ?? false,
-    extractable: told.extractable ?? true,
-    alwaysSensitive: told.alwaysSensitive ?? false,
-    neverExtractable: told.neverExtractable ?? false,
-    local: told.local ?? false,
+    sensitive: reported.sensitive ?? false,
+    extractable: reported.extractable ?? true,
+    alwaysSensitive: reported.alwaysSensitive ?? false,
+    neverExtractable: reported.neverExtractable ?? false,
+    local: reported.local ?? false,
     sign,
     derive,
-    modifiable: told.modifiable ?? true,
+    modifiable: reported.modifiable ?? true,
     signOnly: sign && !derive && !otherUse,
   };
 }
@@ -253,9 +253,9 @@ function readEach(object: SessionObject, names: readonly (keyof ITemplate)[]): I
  * @returns the attribute, or an empty template if it is unknown or sensitive
  * @throws HsmError
  */
-export function readAttribute(object: SessionObject, asked: ITemplate): ITemplate {
+export function readAttribute(object: SessionObject, template: ITemplate): ITemplate {
   try {
-    return object.getAttribute(asked);
+    return object.getAttribute(template);
   } catch (error) {
     const text = error instanceof Error ? error.message : '';
     if (/CKR_ATTRIBUTE_(TYPE_INVALID|SENSITIVE)/.test(text)) return {};

@@ -41,7 +41,7 @@ test('reports no hang when responses are only late, as after a host pause', () =
 
 test('reports no hang for a timeout of the previous process', () => {
   timeOut();
-  liveness.rest();
+  liveness.pause();
   vi.advanceTimersByTime(10_000);
   expect(hangs).not.toHaveBeenCalled();
 });

@@ -1,7 +1,7 @@
 import type { HsmTuning } from './tuning.ts';
 
 /** Callbacks through which `Liveness` checks and replaces the HSM process. */
-interface Watched {
+interface LivenessCallbacks {
   /** Whether the process is expected to respond to pings. */
   expectsPong(): boolean;
   ping(): void;
@@ -21,20 +21,20 @@ const LATE_MS = 1_000;
 /** Monitors that the HSM process responds to pings and signs. */
 export class Liveness {
   readonly #tuning: HsmTuning;
-  readonly #watched: Watched;
+  readonly #callbacks: LivenessCallbacks;
   #lastSigned = 0;
   #pingSent: number | undefined;
   #timers: NodeJS.Timeout[] = [];
   /** Timer of the grace period for late responses. */
   #late: NodeJS.Timeout | undefined;
 
-  constructor(tuning: HsmTuning, watched: Watched) {
+  constructor(tuning: HsmTuning, watched: LivenessCallbacks) {
     this.#tuning = tuning;
-    this.#watched = watched;
+    this.#callbacks = watched;
   }
 
   /** Records any message from the process, which counts as a ping response. */
-  heard(): void {
+  messageReceived(): void {
     this.#pingSent = undefined;
   }
 
@@ -45,17 +45,17 @@ export class Liveness {
 
   /** Starts or restarts monitoring. */
   watch(): void {
-    this.rest();
+    this.pause();
     this.#pingSent = undefined;
     this.#timers.push(
       setInterval(() => this.#ping(), this.#tuning.pingIntervalMs),
-      setInterval(() => this.#look(), this.#tuning.healthIntervalMs),
-      setTimeout(() => this.#watched.stable(), this.#tuning.stableAfterMs),
+      setInterval(() => this.#checkHealth(), this.#tuning.healthIntervalMs),
+      setTimeout(() => this.#callbacks.stable(), this.#tuning.stableAfterMs),
     );
   }
 
   /** Stops monitoring until the next `watch`. */
-  rest(): void {
+  pause(): void {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers = [];
     clearTimeout(this.#late);
@@ -70,26 +70,26 @@ export class Liveness {
     if (this.#lastSigned >= sentAt || this.#late !== undefined) return;
     this.#late = setTimeout(() => {
       this.#late = undefined;
-      if (this.#lastSigned < sentAt) this.#watched.hangs('stopped signing');
+      if (this.#lastSigned < sentAt) this.#callbacks.hangs('stopped signing');
     }, LATE_MS);
   }
 
-  #look(): void {
+  #checkHealth(): void {
     // Reread the keys first, because a changed key can fail the test signature.
-    this.#watched.rereadKeys();
-    if (performance.now() - this.#lastSigned >= this.#tuning.healthIntervalMs) this.#watched.test();
+    this.#callbacks.rereadKeys();
+    if (performance.now() - this.#lastSigned >= this.#tuning.healthIntervalMs) this.#callbacks.test();
   }
 
   #ping(): void {
     // Run after the next socket poll, so that a pause of this process is not blamed on the HSM process.
     setImmediate(() => {
-      if (!this.#watched.expectsPong()) return;
+      if (!this.#callbacks.expectsPong()) return;
       const now = performance.now();
       if (this.#pingSent === undefined) {
         this.#pingSent = now;
-        this.#watched.ping();
+        this.#callbacks.ping();
       } else if (now - this.#pingSent > this.#tuning.pingTimeoutMs) {
-        this.#watched.hangs('stopped responding');
+        this.#callbacks.hangs('stopped responding');
       }
     });
   }

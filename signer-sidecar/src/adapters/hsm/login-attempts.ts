@@ -24,7 +24,7 @@ interface Attempt {
   /** Whether the supervisor retries this PIN automatically although this pod has no record of a successful login. */
   readonly unproven: boolean;
   /** C_Login was called. */
-  shown: boolean;
+  submitted: boolean;
 }
 
 /**
@@ -62,7 +62,7 @@ export class LoginAttempts {
   step(step: LoginStep | undefined): void {
     clearTimeout(this.#deadline);
     this.#deadline = step && setTimeout(() => this.#parts.hangs(step), this.#parts.tuning.loginTimeoutMs);
-    if (step === 'C_Login' && this.#attempt !== undefined) this.#attempt.shown = true;
+    if (step === 'C_Login' && this.#attempt !== undefined) this.#attempt.submitted = true;
     if (step === undefined && this.#attempt !== undefined) this.#finish();
   }
 
@@ -89,7 +89,7 @@ export class LoginAttempts {
     if (this.#process !== process) return undefined;
     if (may !== 'yes' && may !== 'good-before') return may;
     this.#finish();
-    this.#attempt = { pin, unproven, shown: false };
+    this.#attempt = { pin, unproven, submitted: false };
     if (may === 'good-before') return may;
     this.#renewal = setInterval(() => void this.#renew(pin), this.#parts.tuning.loginRenewMs).unref();
     return unanswered === undefined ? may : 'good-unanswered';
@@ -118,8 +118,8 @@ export class LoginAttempts {
   processEnded(): void {
     const attempt = this.#attempt;
     this.#process++;
-    if (attempt?.shown) this.#unanswered = attempt;
-    if (attempt?.shown && attempt.unproven) this.#attempt = undefined; // keeps the renewal running
+    if (attempt?.submitted) this.#unanswered = attempt;
+    if (attempt?.submitted && attempt.unproven) this.#attempt = undefined; // keeps the renewal running
     this.step(undefined);
   }
 

@@ -112,8 +112,8 @@ export class TokenLogin {
   }
 
   /** Checks that the token is still present. @throws HsmError */
-  look(): void {
-    this.#token.look();
+  checkPresent(): void {
+    this.#token.checkPresent();
   }
 
   /**

@@ -3,7 +3,7 @@ import { Module, SessionFlag } from 'graphene-pk11';
 import pkcs11 from 'pkcs11js';
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { makeTestToken, SOFTHSM_MODULE, type TestToken } from '../../../test/token/softhsm-fixture.ts';
-import { findSlot, login, openModule, openSession, tokensOf } from './module.ts';
+import { findSlot, listTokens, login, openModule, openSession } from './module.ts';
 import { softHsmConfigFile, unpackSoftHsm } from './softhsm.ts';
 
 const PIN = '48151623';
@@ -52,7 +52,7 @@ it('refuses an already initialized module, which may lack locking', () => {
 it('slots use the library instance that was initialized', () => {
   module = openModule(SOFTHSM_MODULE);
   expect(module.lib).toBeInstanceOf(pkcs11.PKCS11);
-  expect(tokensOf(module)[0]!.slot.module.lib).toBe(module.lib);
+  expect(listTokens(module)[0]!.slot.module.lib).toBe(module.lib);
 });
 
 it('opens read-write sessions, and refuses a second login with any PIN', async () => {

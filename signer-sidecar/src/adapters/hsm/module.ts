@@ -78,7 +78,7 @@ export async function findSlot(
   pauseMs = 150,
 ): Promise<Slot> {
   for (let attempt = 1; ; attempt++) {
-    const found = tokensOf(module).filter((each) => each.label === token.label && each.serial === token.serial);
+    const found = listTokens(module).filter((each) => each.label === token.label && each.serial === token.serial);
     if (found.length === 1) return found[0]!.slot;
     if (found.length > 1) {
       const message = `${found.length} tokens have ${selector(token)}. Give each token a unique label.`;
@@ -94,7 +94,7 @@ function selector({ label, serial }: { label: string; serial: string }): string 
   return `label ${label} and ${serial === '' ? 'a blank serial' : `serial ${serial}`}`;
 }
 
-export interface TokenSeen {
+export interface TokenObservation {
   readonly slot: Slot;
   readonly label: string;
   readonly serial: string;
@@ -102,7 +102,7 @@ export interface TokenSeen {
 }
 
 /** All tokens present, with the padding of their labels and serials removed. */
-export function tokensOf(module: Module): TokenSeen[] {
+export function listTokens(module: Module): TokenObservation[] {
   try {
     return [...module.getSlots(true)].flatMap(tokenIn);
   } catch (error) {
@@ -111,7 +111,7 @@ export function tokensOf(module: Module): TokenSeen[] {
 }
 
 /** An empty or foreign reader must not hide the tokens in other slots. */
-function tokenIn(slot: Slot): TokenSeen[] {
+function tokenIn(slot: Slot): TokenObservation[] {
   try {
     const { label, serialNumber, flags } = slot.getToken();
     return [{ slot, label, serial: serialNumber, initialized: (flags & TokenFlag.TOKEN_INITIALIZED) !== 0 }];
@@ -122,12 +122,12 @@ function tokenIn(slot: Slot): TokenSeen[] {
 }
 
 function notFound(module: Module, token: { label: string; serial: string }): HsmError {
-  const seen = tokensOf(module)
+  const available = listTokens(module)
     .filter((each) => each.initialized)
     .map(describeToken);
   return new HsmError(
     'TOKEN_NOT_FOUND',
-    `No token has ${selector(token)}. Available tokens: ${seen.join(', ') || 'none'}.`,
+    `No token has ${selector(token)}. Available tokens: ${available.join(', ') || 'none'}.`,
     { retryable: true },
   );
 }

@@ -44,7 +44,7 @@ async function start(changes: Partial<HsmOptions> = {}, tuning = quick): Promise
 const ready = () => vi.waitFor(() => expect(client.ready()).toBe(true), 30_000);
 const logins = () => device.log().filter((line) => line === `login ${TOKEN.serial}`).length;
 
-async function good(hsm = client): Promise<void> {
+async function signAndVerify(hsm = client): Promise<void> {
   const key = hsm.keys()[0]!;
   const digest = randomBytes(32);
   const { r, s, yParity } = await hsm.sign(key.id, digest);
@@ -54,7 +54,7 @@ async function good(hsm = client): Promise<void> {
 
 /** Retries signing until it succeeds. */
 async function recovered(): Promise<void> {
-  await vi.waitFor(() => good(), { timeout: 30_000, interval: 30 });
+  await vi.waitFor(() => signAndVerify(), { timeout: 30_000, interval: 30 });
 }
 
 it('selects the token by label and serial, and signs concurrently', async () => {
@@ -65,11 +65,11 @@ it('selects the token by label and serial, and signs concurrently', async () => 
       .map(({ label }) => label)
       .sort(),
   ).toEqual(['default', 'second']);
-  await Promise.all(Array.from({ length: 48 }, () => good(hsm)));
+  await Promise.all(Array.from({ length: 48 }, () => signAndVerify(hsm)));
   expect(logins()).toBe(2); // includes the login that generated the keys
   // All signatures hang from here on, so the device's log counts concurrent calls.
   device.control({ hang_every: 1, hang_ms: HOUR_MS });
-  const hanging = Promise.allSettled(Array.from({ length: 16 }, () => good(hsm)));
+  const hanging = Promise.allSettled(Array.from({ length: 16 }, () => signAndVerify(hsm)));
   const begun = () => device.log().filter((line) => line.startsWith('hangs ')).length;
   try {
     await vi.waitFor(() => expect(begun()).toBeGreaterThanOrEqual(16), 30_000);
@@ -84,7 +84,7 @@ it('selects the token by label and serial, and signs concurrently', async () => 
 it('stops when the HSM process dies while signatures are pending', async () => {
   const hsm = await start({ signTimeoutMs: HOUR_MS });
   device.control({ hang_every: 1, hang_ms: HOUR_MS });
-  const pending = good(hsm).catch((error) => error.code);
+  const pending = signAndVerify(hsm).catch((error) => error.code);
   const stopped = hsm.stop();
   process.kill(hsm.pid()!, 'SIGKILL');
   await stopped;
@@ -114,11 +114,11 @@ it("detects another program's new key under constant load, also after losing ses
   const before = logins();
   let signing = true;
   const always = Array.from({ length: 16 }, async () => {
-    while (signing) await good(hsm);
+    while (signing) await signAndVerify(hsm);
   });
   try {
     await makeNetworkKeys(device, TOKEN, ['default', 'second', 'third']);
-    const labels = () => hsm.seenKeys?.().map(({ label }) => label);
+    const labels = () => hsm.observedKeys?.().map(({ label }) => label);
     await vi.waitFor(() => expect(labels()).toContain('third'), 30_000);
   } finally {
     signing = false;
@@ -132,30 +132,30 @@ it('logs in again and refreshes key handles after an HSM restart', async () => {
   device.control({ restart: 1 });
   await recovered();
   expect(logins()).toBe(3);
-  await Promise.all(Array.from({ length: 30 }, () => good()));
+  await Promise.all(Array.from({ length: 30 }, () => signAndVerify()));
 });
 
 it('fails immediately while the token is removed, and signs again when it returns', async () => {
   const hsm = await start();
   device.control({ removed: 1 });
   await vi.waitFor(() => expect(hsm.ready()).toBe(false), 30_000);
-  await expect(good()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });
+  await expect(signAndVerify()).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE', retryable: true });
   await vi.waitFor(() => expect(hsm.lastError()?.code).toMatch(/TOKEN_NOT_FOUND|SESSION_LOST/), 30_000);
   device.control({ removed: 0, restart: 2 });
   await ready();
-  await good();
+  await signAndVerify();
 });
 
 it('opens the circuit on device errors and recovers when they stop', async () => {
   const hsm = await start();
   device.control({ fail_sign: CKR_DEVICE_ERROR });
-  await expect(good()).rejects.toMatchObject({ code: expect.stringMatching(/^HSM_/) });
+  await expect(signAndVerify()).rejects.toMatchObject({ code: expect.stringMatching(/^HSM_/) });
   await vi.waitFor(async () => {
-    await good().catch(() => undefined);
+    await signAndVerify().catch(() => undefined);
     expect(hsm.ready()).toBe(false);
   }, 30_000);
   // Rejected before the event loop turns, so without waiting for the HSM process or for a deadline.
-  await expect(Promise.race([good(), setImmediate('still pending')])).rejects.toMatchObject({
+  await expect(Promise.race([signAndVerify(), setImmediate('still pending')])).rejects.toMatchObject({
     code: 'HSM_UNAVAILABLE',
   });
   device.control({ fail_sign: 0 });
@@ -166,11 +166,11 @@ it('a busy HSM fails signatures as retryable, and keeps its process and login', 
   const hsm = await start({ signTimeoutMs: 3_000 });
   const before = [hsm.pid(), logins()];
   device.control({ fail_sign: CKR_FUNCTION_FAILED });
-  for (const result of await Promise.allSettled(Array.from({ length: 4 }, () => good()))) {
+  for (const result of await Promise.allSettled(Array.from({ length: 4 }, () => signAndVerify()))) {
     expect(result).toMatchObject({ reason: { code: 'HSM_OVERLOADED', retryable: true } });
   }
   device.control({ fail_sign: 0 });
-  await good();
+  await signAndVerify();
   expect([hsm.pid(), logins()]).toEqual(before);
 });
 
@@ -178,14 +178,14 @@ it('an HSM that is busy during the health check of a login is not replaced', asy
   device.control({ fail_sign: CKR_FUNCTION_FAILED });
   await start({ signTimeoutMs: 3_000 });
   device.control({ fail_sign: 0 });
-  await good();
+  await signAndVerify();
   expect(logins()).toBe(2); // includes the login that generated the keys
 });
 
 it('never returns a signature over the wrong digest', async () => {
   await start();
   device.control({ wrong_digest_every: 3 });
-  const results = await Promise.allSettled(Array.from({ length: 60 }, () => good()));
+  const results = await Promise.allSettled(Array.from({ length: 60 }, () => signAndVerify()));
   // good() asserts that a signature is valid, so any rejection must be SIGNATURE_WRONG.
   for (const result of results) {
     if (result.status === 'rejected') expect(result.reason).toMatchObject({ code: 'SIGNATURE_WRONG', retryable: true });
@@ -198,10 +198,10 @@ it('signatures that hang on all sessions time out without blocking later ones', 
   const hsm = await start({ sessions: 2, signTimeoutMs: 6_000 }, { ...quick, healthIntervalMs: 600_000 });
   device.control({ hang_every: 1, hang_ms: 7_000 });
   const codes: string[] = [];
-  const hanging = Array.from({ length: 2 }, () => good(hsm).catch(({ code }) => codes.push(code)));
+  const hanging = Array.from({ length: 2 }, () => signAndVerify(hsm).catch(({ code }) => codes.push(code)));
   await vi.waitFor(() => expect(device.log().filter((line) => line.startsWith('hangs'))).toHaveLength(2), 30_000);
   device.control({ hang_every: 0 });
-  await Promise.all(Array.from({ length: 40 }, () => good(hsm)));
+  await Promise.all(Array.from({ length: 40 }, () => signAndVerify(hsm)));
   expect(codes).toEqual([]);
   await Promise.all(hanging);
   expect(codes).toEqual(['HSM_TIMEOUT', 'HSM_TIMEOUT']);
@@ -212,7 +212,7 @@ it('keeps signing when the HSM refuses an additional session', async () => {
   device.control({ max_sessions: 5 });
   const hsm = await start({ sessions: 4 }); // plus the login session
   device.control({ hang_every: 10, hang_ms: 200 });
-  const results = await Promise.allSettled(Array.from({ length: 60 }, () => good(hsm)));
+  const results = await Promise.allSettled(Array.from({ length: 60 }, () => signAndVerify(hsm)));
   expect(results.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(40);
   expect(hsm.ready()).toBe(true);
 });

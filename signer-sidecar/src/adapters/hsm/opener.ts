@@ -33,7 +33,7 @@ export interface VaultToken {
 }
 
 /** Secrets decrypted with a proof. They are wiped when the request completes. */
-export interface Opened {
+export interface OpenedCredentials {
   readonly user: UserRef;
   /** Empty when the proof is a user's session. */
   readonly organizationKey: Buffer;
@@ -43,7 +43,7 @@ export interface Opened {
   readonly upgraded?: WrapRow | undefined;
 }
 
-export class Opener {
+export class CredentialOpener {
   readonly #token: VaultToken;
   readonly #kdf: Kdf;
   readonly #now: () => number;
@@ -60,7 +60,7 @@ export class Opener {
   async with<T>(
     proof: OpenProof,
     rows: readonly CredentialRow[],
-    work: (opened: Opened) => Promise<T> | T,
+    work: (opened: OpenedCredentials) => Promise<T> | T,
   ): Promise<T> {
     const opened = proof.kind === 'session' ? this.#fromSession(proof, rows) : await this.#fromPassword(proof, rows);
     try {
@@ -71,7 +71,10 @@ export class Opener {
     }
   }
 
-  #fromSession({ session, secret }: Extract<OpenProof, { kind: 'session' }>, rows: readonly CredentialRow[]): Opened {
+  #fromSession(
+    { session, secret }: Extract<OpenProof, { kind: 'session' }>,
+    rows: readonly CredentialRow[],
+  ): OpenedCredentials {
     if (session.expiresAt <= this.#now())
       throw new CredentialError('SESSION_INVALID', 'The session has expired or was closed.');
     const key = secretKey('session', secret);
@@ -92,7 +95,7 @@ export class Opener {
   async #fromPassword(
     { user, wrap, password }: Extract<OpenProof, { kind: 'password' }>,
     rows: readonly CredentialRow[],
-  ): Promise<Opened> {
+  ): Promise<OpenedCredentials> {
     // Derive a key for unknown and disabled users too, so that timing does not reveal them.
     const salt = wrap === undefined ? standInSalt(user) : Buffer.from(wrap.salt, 'base64');
     const iterations = wrap?.iterations ?? this.#iterations;
@@ -101,7 +104,7 @@ export class Opener {
     try {
       organizationKey = unwrapped(derived, user, wrap);
     } catch (error) {
-      await this.#spend(password, salt, this.#iterations - iterations);
+      await this.#padIterations(password, salt, this.#iterations - iterations);
       throw error;
     }
     const upgraded =
@@ -116,7 +119,7 @@ export class Opener {
   }
 
   /** Runs the iterations that an older row lacks, so that timing does not reveal a user who enrolled long ago. */
-  async #spend(password: string, salt: Buffer, iterations: number): Promise<void> {
+  async #padIterations(password: string, salt: Buffer, iterations: number): Promise<void> {
     if (iterations <= 0) return;
     // A full derivation queue must not hide the wrong password, which still counts.
     wipe(await this.#kdf.derive(password, salt, iterations).catch(() => undefined));
@@ -137,7 +140,7 @@ export class Opener {
    * Logs in with the first credential that the token accepts. A second credential exists only while the outcome of a
    * PIN change is unknown.
    */
-  async login({ user, credentials }: Opened, hold: Hold): Promise<number> {
+  async login({ user, credentials }: OpenedCredentials, hold: Hold): Promise<number> {
     let refused: unknown;
     for (const { version, credential, archive } of credentials) {
       const { organization } = user;

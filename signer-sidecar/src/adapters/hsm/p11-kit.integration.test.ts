@@ -14,7 +14,7 @@ import type { ServiceHsm } from './types.ts';
 
 const PINS = { accounts: PIN, service: 'service-4711' };
 const KEYS = ['default', 'fees'].map((name) => ({ name, label: name }));
-const patience = { timeout: 30_000, interval: 20 };
+const waitOptions = { timeout: 30_000, interval: 20 };
 
 describe.skipIf(!hasP11KitServer() || findP11KitClient() === undefined)('SoftHSM behind a p11-kit server', () => {
   let bench: ImportBench;
@@ -41,7 +41,7 @@ describe.skipIf(!hasP11KitServer() || findP11KitClient() === undefined)('SoftHSM
     const tuning = { restartFirstMs: 20, restartMaxMs: 100 };
     const hsm = await startHsm(options, pino({ level: 'silent' }), tuning, { testEntry: anyTestEntry, keys });
     started.push(hsm);
-    await vi.waitFor(() => expect(hsm.ready(), hsm.lastError()?.message).toBe(true), patience);
+    await vi.waitFor(() => expect(hsm.ready(), hsm.lastError()?.message).toBe(true), waitOptions);
     return hsm;
   }
 
@@ -100,9 +100,9 @@ describe.skipIf(!hasP11KitServer() || findP11KitClient() === undefined)('SoftHSM
 
   it('refuses while the server is down, and signs again after its restart', async () => {
     await server.stop();
-    await vi.waitFor(() => expect(signs(0)).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' }), patience);
+    await vi.waitFor(() => expect(signs(0)).rejects.toMatchObject({ code: 'HSM_UNAVAILABLE' }), waitOptions);
     await serve();
-    await vi.waitFor(() => signs(0), patience);
+    await vi.waitFor(() => signs(0), waitOptions);
     await signs(1);
   });
 });

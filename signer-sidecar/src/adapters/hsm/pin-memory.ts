@@ -21,7 +21,7 @@ export interface PinMemory {
 }
 
 /** An in-memory PinMemory for the lifetime of one gateway process. */
-export class OwnPinMemory implements PinMemory {
+export class LocalPinMemory implements PinMemory {
   readonly #refused = new Set<string>();
 
   async mayTry(pin: string, brought: boolean): Promise<boolean> {

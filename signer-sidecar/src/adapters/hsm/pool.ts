@@ -4,7 +4,7 @@ import type { Mechanism, PKCS11 } from 'pkcs11js';
 import { BusyBackoff, type BusyJob } from './busy-backoff.ts';
 import { fromPkcs11, HsmError, isBusy } from './errors.ts';
 import { closeQuietly } from './module.ts';
-import { SLOW_MS, SLOW_TIMES, spareSessions } from './sessions.ts';
+import { SLOW_FACTOR, SLOW_MS, spareSessions } from './sessions.ts';
 import { finishSignature } from './signature.ts';
 import { type SigningSession, SigningSessions } from './signing-sessions.ts';
 
@@ -57,10 +57,10 @@ export class SigningPool {
   #dispatching = false;
   /** Set while a job waits for the pause between two preparations, or for a busy HSM. */
   #pause: NodeJS.Timeout | undefined;
-  #relief: NodeJS.Timeout | undefined;
+  #replaceTimer: NodeJS.Timeout | undefined;
   /** The session that signs on the main thread. Used only if the module computes in this process. */
-  #own: SigningSession | undefined;
-  #ownTurn = false;
+  #mainSession: SigningSession | undefined;
+  #mainScheduled = false;
   #failures = 0;
   /** Start time of the last successful signature, from `performance.now()`. */
   #goodAt = 0;
@@ -112,7 +112,7 @@ export class SigningPool {
       job.done(new HsmError('HSM_UNAVAILABLE', 'The HSM process is stopping.'), undefined, 0);
     }
     this.#head = 0;
-    clearTimeout(this.#relief);
+    clearTimeout(this.#replaceTimer);
     clearTimeout(this.#pause);
     if (this.#running.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
@@ -145,8 +145,8 @@ export class SigningPool {
       this.#dispatching = false;
     }
     if (this.#head >= this.#waiting.length) return;
-    if (this.#computes) this.#signHere();
-    else this.#relieve();
+    if (this.#computes) this.#signOnMainThread();
+    else this.#replaceHung();
   }
 
   /** @returns whether to go on with the next job */
@@ -188,15 +188,16 @@ export class SigningPool {
   }
 
   /** Replaces sessions whose signatures hang while jobs are queued. */
-  #relieve(): void {
-    if (this.#relief !== undefined || this.#sessions.hasRoom || this.#sessions.replaced >= this.#maxReplaced) return;
+  #replaceHung(): void {
+    if (this.#replaceTimer !== undefined || this.#sessions.hasRoom || this.#sessions.replaced >= this.#maxReplaced)
+      return;
     const oldest = [...this.#running].find(({ replaced }) => !replaced);
     if (oldest === undefined) return;
     const left = oldest.startedAt + this.#slowMs - performance.now();
     if (left <= 0) this.#sessions.replace(oldest);
-    this.#relief = setTimeout(
+    this.#replaceTimer = setTimeout(
       () => {
-        this.#relief = undefined;
+        this.#replaceTimer = undefined;
         this.#dispatch();
       },
       Math.ceil(Math.max(0, left)),
@@ -208,32 +209,32 @@ export class SigningPool {
    * must not look like a hang and trigger another preparation.
    */
   get #slowMs(): number {
-    return Math.max(SLOW_MS, SLOW_TIMES * Math.max(this.#averageMs, this.#sessions.preparationMs));
+    return Math.max(SLOW_MS, SLOW_FACTOR * Math.max(this.#averageMs, this.#sessions.preparationMs));
   }
 
   /**
    * Signs queued jobs on the main thread while all workers are busy, one per event loop iteration so that the workers'
    * results are sent in between. This saves the handoff to a thread, which costs 5% of a signature.
    */
-  #signHere(): void {
-    if (this.#ownTurn) return;
-    this.#ownTurn = true;
+  #signOnMainThread(): void {
+    if (this.#mainScheduled) return;
+    this.#mainScheduled = true;
     setImmediate(() => {
-      this.#ownTurn = false;
+      this.#mainScheduled = false;
       const job = this.#first();
       const now = performance.now();
       if (job === undefined || this.#pausing(this.#backoff.remainingMs(now))) return;
       this.#head++;
       try {
-        this.#own ??= this.#sessions.open();
-        this.#sessions.findKey(this.#own, job.keyIndex);
+        this.#mainSession ??= this.#sessions.open();
+        this.#sessions.findKey(this.#mainSession, job.keyIndex);
       } catch (error) {
-        if (this.#own !== undefined) this.#discard(this.#own);
+        if (this.#mainSession !== undefined) this.#discard(this.#mainSession);
         this.#notPrepared(job, fromPkcs11(error, 'preparing a session'), now);
         this.#dispatch();
         return;
       }
-      this.#start(this.#own, job);
+      this.#start(this.#mainSession, job);
     });
   }
 
@@ -245,7 +246,7 @@ export class SigningPool {
     let signature: Buffer | undefined;
     try {
       this.#lib.C_SignInit(handle, MECHANISM, signing.handles[job.keyIndex]!);
-      if (signing === this.#own) {
+      if (signing === this.#mainSession) {
         signature = this.#lib.C_Sign(handle, signing.input, signing.output);
       } else {
         this.#lib.C_Sign(handle, signing.input, signing.output, (error, made) => {
@@ -277,8 +278,8 @@ export class SigningPool {
     this.#averageMs += (took - this.#averageMs) / 64;
     this.#running.delete(signing);
     job.done(undefined, signature, parity);
-    if (signing !== this.#own) this.#sessions.release(signing);
-    this.#dispatch(this.#running.size === 0 && signing !== this.#own);
+    if (signing !== this.#mainSession) this.#sessions.release(signing);
+    this.#dispatch(this.#running.size === 0 && signing !== this.#mainSession);
     this.#settle();
   }
 
@@ -308,9 +309,9 @@ export class SigningPool {
   }
 
   #discard(signing: SigningSession): void {
-    if (signing === this.#own) {
+    if (signing === this.#mainSession) {
       closeQuietly(signing.session);
-      this.#own = undefined;
+      this.#mainSession = undefined;
     } else this.#sessions.discard(signing);
   }
 

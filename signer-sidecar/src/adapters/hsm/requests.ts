@@ -1,7 +1,7 @@
 import { HsmError } from './errors.ts';
 import type { HsmSignature } from './types.ts';
 
-interface Answer {
+interface Resolvers {
   resolve(signature: HsmSignature): void;
   reject(error: HsmError): void;
 }
@@ -13,11 +13,11 @@ interface Pending {
    * Cleared on completion, because removing the entry is not enough. After a rehash, a Map's old tables reference the
    * newer ones, so V8 promoted thousands of completed requests to the old generation and ran a full GC every second.
    */
-  answer: Answer | undefined;
+  resolvers: Resolvers | undefined;
 }
 
 /** Pending signing requests. All have the same timeout, so they expire in arrival order and share one timer. */
-export class Requests {
+export class PendingSignatures {
   readonly #pending = new Map<number, Pending>();
   readonly #timeoutMs: number;
   readonly #onTimeout: (sentAt: number) => void;
@@ -40,7 +40,7 @@ export class Requests {
     this.#nextId = id === 0xffff_ffff ? 1 : id + 1;
     const now = performance.now();
     return new Promise((resolve, reject) => {
-      this.#pending.set(id, { deadline: now + this.#timeoutMs, sentAt: now, answer: { resolve, reject } });
+      this.#pending.set(id, { deadline: now + this.#timeoutMs, sentAt: now, resolvers: { resolve, reject } });
       if (this.#timer === undefined) this.#arm(this.#timeoutMs);
       send(id);
     });
@@ -64,13 +64,13 @@ export class Requests {
     while (this.#pending.size > 0) await new Promise((resolve) => setTimeout(resolve, 5));
   }
 
-  #take(id: number): Answer | undefined {
+  #take(id: number): Resolvers | undefined {
     const pending = this.#pending.get(id);
     if (pending === undefined) return undefined;
     this.#pending.delete(id);
-    const { answer } = pending;
-    pending.answer = undefined;
-    return answer;
+    const { resolvers } = pending;
+    pending.resolvers = undefined;
+    return resolvers;
   }
 
   #arm(delayMs: number): void {
@@ -81,7 +81,7 @@ export class Requests {
   #expire(): void {
     this.#timer = undefined;
     const now = performance.now();
-    const expired: (Answer | undefined)[] = [];
+    const expired: (Resolvers | undefined)[] = [];
     let firstSentAt: number | undefined;
     for (const [id, { deadline, sentAt }] of this.#pending) {
       if (deadline > now) break;

@@ -8,4 +8,4 @@ export function spareSessions(sessions: number): number {
 /** A session is replaced when its signature takes longer than this. */
 export const SLOW_MS = 50;
 /** On slow HSMs, the threshold is this multiple of the average signing time instead. */
-export const SLOW_TIMES = 8;
+export const SLOW_FACTOR = 8;

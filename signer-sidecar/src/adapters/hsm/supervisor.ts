@@ -12,11 +12,11 @@ import { KeyTests } from './key-tests.ts';
 import type { ConfiguredKey } from './keys.ts';
 import { Liveness } from './liveness.ts';
 import { LoginAttempts } from './login-attempts.ts';
-import { OwnPinMemory, type PinMemory } from './pin-memory.ts';
-import { Requests } from './requests.ts';
+import { LocalPinMemory, type PinMemory } from './pin-memory.ts';
+import { PendingSignatures } from './requests.ts';
 import { readSigned, SignFrames } from './sign-frames.ts';
 import { TestDigests, type TestEntry } from './test-digests.ts';
-import { type HsmTuning, startPatienceMs } from './tuning.ts';
+import { type HsmTuning, startTimeoutAfter } from './tuning.ts';
 import type { AccountHsm, HsmOptions, HsmSignature, KeyTestResult, ServiceHsm } from './types.ts';
 import {
   type ControlToParent,
@@ -48,7 +48,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #options: HsmOptions;
   readonly #log: Logger;
   readonly #tuning: HsmTuning;
-  readonly #requests: Requests;
+  readonly #requests: PendingSignatures;
   readonly #credentials = new CredentialCalls(() => this.#logins.inProgress);
   readonly #signs = new SignFrames((frame) => this.#child?.channel.write(frame));
   readonly #logins: LoginAttempts;
@@ -61,7 +61,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #child: HsmChild | undefined;
   #keys: readonly HsmKey[] = [];
   /** The keys from the most recent read of the token. */
-  #seenKeys: readonly HsmKey[] = [];
+  #observedKeys: readonly HsmKey[] = [];
   #index = new Map<string, number>();
   #ready = false;
   #idle = false;
@@ -86,7 +86,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#log = log;
     this.#tuning = tuning;
     this.#logins = new LoginAttempts({
-      pins: pins ?? new OwnPinMemory(),
+      pins: pins ?? new LocalPinMemory(),
       goodPin,
       fromFile: options.pinFile !== undefined,
       tuning,
@@ -97,7 +97,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#tests = new TestDigests(testEntry, log);
     const isHealthy = async () => this.#ready && (await this.#test(this.#keys)) === 'signs';
     this.#keyTests = new KeyTests(this.#testKeyIds, testEntry, { sign: this.sign.bind(this), isHealthy }, log);
-    this.#requests = new Requests(options.signTimeoutMs, (sentAt) => this.#liveness.timedOut(sentAt));
+    this.#requests = new PendingSignatures(options.signTimeoutMs, (sentAt) => this.#liveness.timedOut(sentAt));
     this.#liveness = new Liveness(tuning, {
       expectsPong: () => this.#ready || this.#idle,
       ping: () => this.#child?.channel.write(encodeControl({ type: 'ping' })),
@@ -120,8 +120,8 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     return this.#keys;
   }
 
-  seenKeys(): readonly HsmKey[] {
-    return this.#seenKeys;
+  observedKeys(): readonly HsmKey[] {
+    return this.#observedKeys;
   }
 
   keyTest(keyId: string): KeyTestResult | undefined {
@@ -187,7 +187,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       return Buffer.from(unwrapped, 'base64');
     } catch (error) {
       const code = error instanceof HsmError ? error.code : undefined;
-      if (code === 'KEY_NOT_FOUND') this.#freshToken(child);
+      if (code === 'KEY_NOT_FOUND') this.#restartIfArchiveChanged(child);
       if (code !== 'NOT_OPENED' || (await this.#test(this.#keys)) !== 'signs') throw error;
       throw new HsmError(
         'BAD_REQUEST',
@@ -199,13 +199,13 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   async keyAccess(key: KeyName, digest?: Uint8Array): Promise<KeyAccess> {
     const child = this.#child;
     if (child === undefined || !this.#ready) throw this.#unavailable();
-    const asked = { type: 'key-access', key, digest: digest && Buffer.from(digest).toString('base64') } as const;
-    return (await this.#credentials.add<KeyTested>((id) => child.channel.write(encodeControl({ ...asked, id }))))
+    const message = { type: 'key-access', key, digest: digest && Buffer.from(digest).toString('base64') } as const;
+    return (await this.#credentials.add<KeyTested>((id) => child.channel.write(encodeControl({ ...message, id }))))
       .access;
   }
 
   /** SoftHSM only: restarts the process if the archive changed after unpacking, for example because a key was added. */
-  #freshToken(child: HsmChild): void {
+  #restartIfArchiveChanged(child: HsmChild): void {
     if (this.#child !== child || fileVersion(this.#options.softhsm?.archiveFile) === this.#archiveVersion) return;
     this.#kill('had an outdated copy of the token');
   }
@@ -249,9 +249,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
       if (this.#child === child) reader.push(chunk, (frame) => this.#receive(frame));
     });
     child.channel.on('error', () => {});
-    child.process.once('error', (error) => this.#ended(child, `failed to start: ${error.message}`));
+    child.process.once('error', (error) => this.#onExit(child, `failed to start: ${error.message}`));
     // 'close' comes after the channel was read to its end, so a last 'failed' message is not lost.
-    child.process.once('close', (code, signal) => this.#ended(child, `exited (${signal ?? `exit code ${code}`})`));
+    child.process.once('close', (code, signal) => this.#onExit(child, `exited (${signal ?? `exit code ${code}`})`));
     child.channel.write(
       encodeControl({
         type: 'start',
@@ -261,12 +261,12 @@ export class Supervisor implements AccountHsm, ServiceHsm {
         passwordIterations: this.#tuning.passwordIterations,
       }),
     );
-    const patience = startPatienceMs(this.#tuning, this.#failures);
-    this.#starting = setTimeout(() => this.#kill('did not become ready in time'), patience);
+    const timeoutMs = startTimeoutAfter(this.#tuning, this.#failures);
+    this.#starting = setTimeout(() => this.#kill('did not become ready in time'), timeoutMs);
   }
 
   #receive(frame: Frame): void {
-    this.#liveness.heard();
+    this.#liveness.messageReceived();
     if (frame.type === FRAME_SIGNED) this.#receiveSignatures(frame.payload);
     else if (frame.type === FRAME_CONTROL) this.#receiveControl(JSON.parse(frame.payload.toString('utf8')));
   }
@@ -286,7 +286,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     } else if (message.type === 'ready') {
       this.#tested = this.#loggedIn(message.keys, message.login);
     } else if (message.type === 'keys') {
-      this.#sawKeys(message.keys);
+      this.#onKeys(message.keys);
     } else if (message.type === 'idle') {
       this.#becomeIdle(message.why);
     } else if (message.type === 'may-log-in') {
@@ -307,13 +307,13 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   }
 
   /** Handles a reread of the keys. A key that was missing at login can be used only after a new login. */
-  #sawKeys(keys: readonly HsmKey[]): void {
-    this.#seenKeys = keys;
+  #onKeys(keys: readonly HsmKey[]): void {
+    this.#observedKeys = keys;
     if (!this.#ready) return;
     this.#keyTests.run(keys);
     const lacking = this.#testKeyIds.filter((id) => !this.#index.has(id));
     if (keys.some(({ id }) => lacking.includes(id))) this.#kill('had logged in before a key was restored');
-    else if (lacking.length > 0) this.#freshToken(this.#child!);
+    else if (lacking.length > 0) this.#restartIfArchiveChanged(this.#child!);
   }
 
   async #mayLogIn(pin: string, brought: boolean): Promise<void> {
@@ -357,7 +357,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   #becomeReady(keys: readonly HsmKey[]): void {
     this.#keys = keys;
-    this.#seenKeys = keys;
+    this.#observedKeys = keys;
     this.#index = new Map(keys.map((key, index) => [key.id, index]));
     this.#ready = true;
     this.#idle = false;
@@ -384,17 +384,17 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     if (child === undefined) return;
     this.#reason = { code: error.code, message: error.message };
     child.process.kill('SIGKILL');
-    this.#ended(child, why);
+    this.#onExit(child, why);
   }
 
-  #ended(child: HsmChild, how: string): void {
+  #onExit(child: HsmChild, how: string): void {
     if (this.#child !== child) return;
     this.#child = undefined;
     this.#ready = false;
     this.#idle = false;
     this.#epoch += 1;
     clearTimeout(this.#starting);
-    this.#liveness.rest();
+    this.#liveness.pause();
     this.#logins.processEnded();
     child.channel.destroy();
     this.#signs.forget();

@@ -48,7 +48,7 @@ export class TokenSlot {
   }
 
   /** Checks that the token is still present. @throws HsmError */
-  look(): void {
+  checkPresent(): void {
     try {
       this.#slot?.getToken();
     } catch (error) {

@@ -48,6 +48,6 @@ const MAX_DOUBLINGS = 3;
  * Returns the start timeout, which doubles with each failure. On an overloaded host, killing slow starts would only add
  * load.
  */
-export function startPatienceMs({ startTimeoutMs }: HsmTuning, failures: number): number {
+export function startTimeoutAfter({ startTimeoutMs }: HsmTuning, failures: number): number {
   return startTimeoutMs * 2 ** Math.min(failures, MAX_DOUBLINGS);
 }

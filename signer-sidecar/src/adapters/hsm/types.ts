@@ -45,7 +45,7 @@ export interface HsmClient {
   /**
    * The keys from the most recent read of the token, which repeats every 30 s while logged in. If absent, use `keys`.
    */
-  seenKeys?(): readonly HsmKey[];
+  observedKeys?(): readonly HsmKey[];
   /** The latest test of the key with that CKA_ID. Keys are tested at each login. */
   keyTest?(keyId: string): KeyTestResult | undefined;
   /** Whether the token can sign now. */

@@ -11,7 +11,7 @@ const kdf = new KdfThread((error) => {
 });
 afterAll(() => kdf.stop());
 
-class RememberingToken implements VaultToken {
+class RecordingToken implements VaultToken {
   readonly token = { label: 'accounts', serial: '01' };
   readonly pins: string[] = [];
   async login({ pin }: Parameters<VaultToken['login']>[0]): Promise<void> {
@@ -27,8 +27,8 @@ const user: UserRef = { organization: 'alpha', id: randomUUID(), issuer: 'i', su
 const PASSWORD = 'correct horse battery';
 const hold = { id: 'x', until: Number.MAX_SAFE_INTEGER };
 
-async function begun(iterations: number) {
-  const token = new RememberingToken();
+async function bootstrapped(iterations: number) {
+  const token = new RecordingToken();
   const vault = new Vault(token, kdf, { iterations });
   const asked = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
   const { credential, wrap } = await vault.handle(asked);
@@ -39,7 +39,7 @@ const open = (vault: Vault, wrap: WrapRow, credentials: CredentialRow[]) =>
   vault.handle({ op: 'open', proof: { kind: 'password', user, wrap, password: PASSWORD }, credentials, hold });
 
 it('rewraps the key at the next login after the iteration count is raised', async () => {
-  const { token, credential, wrap } = await begun(1_000);
+  const { token, credential, wrap } = await bootstrapped(1_000);
   expect(wrap).toMatchObject({ iterations: 1_000, version: 1 });
   const now = new Vault(token, kdf, { iterations: 2_000 });
   const { upgraded } = await open(now, wrap, [credential]);
@@ -50,9 +50,9 @@ it('rewraps the key at the next login after the iteration count is raised', asyn
 });
 
 it('rejects a row with a changed iteration count, version, salt or ciphertext', async () => {
-  const { token, credential, wrap } = await begun(1_000);
+  const { token, credential, wrap } = await bootstrapped(1_000);
   const vault = new Vault(token, kdf, { iterations: 1_000 });
-  const other = await begun(1_000);
+  const other = await bootstrapped(1_000);
   for (const changed of [
     { ...wrap, iterations: 999 },
     { ...wrap, version: 2 },
@@ -67,7 +67,7 @@ it('rejects a row with a changed iteration count, version, salt or ciphertext', 
 });
 
 it('does the same work for a correct password, a wrong password and an unknown user', async () => {
-  const { token, credential, wrap } = await begun(1_000);
+  const { token, credential, wrap } = await bootstrapped(1_000);
   const asked: { iterations: number; salt: number }[] = [];
   const counting = {
     derive: (password: string, salt: Buffer, iterations: number) => {
@@ -91,7 +91,7 @@ it('does the same work for a correct password, a wrong password and an unknown u
 });
 
 it("pads a wrong password's work to the current iteration count, and still rejects it when the queue is full", async () => {
-  const { token, credential, wrap } = await begun(1_000);
+  const { token, credential, wrap } = await bootstrapped(1_000);
   let spent = 0;
   let room = true;
   const counting = {
@@ -115,7 +115,7 @@ it("pads a wrong password's work to the current iteration count, and still rejec
 });
 
 it('generates a random PIN of the token\'s maximum length and keeps the user of "user:password"', async () => {
-  const token = new RememberingToken();
+  const token = new RecordingToken();
   const vault = new Vault(token, kdf, { iterations: 1_000 });
   const asked = { op: 'bootstrap' as const, user, pin: 'cu:old', password: PASSWORD, keyVersion: 1, version: 1 };
   const { credential, wrap } = await vault.handle(asked);
@@ -126,7 +126,7 @@ it('generates a random PIN of the token\'s maximum length and keeps the user of 
 });
 
 it("wraps keys with OWASP's iteration count by default", async () => {
-  const vault = new Vault(new RememberingToken(), kdf);
+  const vault = new Vault(new RecordingToken(), kdf);
   const asked = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
   expect((await vault.handle(asked)).wrap.iterations).toBe(ITERATIONS);
 });

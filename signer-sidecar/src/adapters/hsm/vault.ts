@@ -30,7 +30,7 @@ import {
   type SessionRow,
   type UserRef,
 } from '../sealing/types.ts';
-import { type Opened, Opener, type VaultToken } from './opener.ts';
+import { CredentialOpener, type OpenedCredentials, type VaultToken } from './opener.ts';
 
 /** Duration of the login for an operation without a user session, such as a bootstrap or PIN change. */
 const WORK_HOLD_MS = 5_000;
@@ -39,27 +39,27 @@ type Request<Op extends CredentialOp> = CredentialRequest<Op>;
 
 export class Vault {
   readonly #token: VaultToken;
-  readonly #opener: Opener;
+  readonly #opener: CredentialOpener;
   readonly #now: () => number;
 
   /** @param options.iterations PBKDF2 iterations for newly wrapped keys. Tests lower it for speed. */
   constructor(token: VaultToken, kdf: Kdf, options: { now?: () => number; iterations?: number } = {}) {
     this.#token = token;
     this.#now = options.now ?? Date.now;
-    this.#opener = new Opener(token, kdf, this.#now, options.iterations ?? ITERATIONS);
+    this.#opener = new CredentialOpener(token, kdf, this.#now, options.iterations ?? ITERATIONS);
   }
 
   /** @throws CredentialError, HsmError */
   async handle<Op extends CredentialOp>(request: Request<Op>): Promise<CredentialResults[Op]> {
     const handlers: { [O in CredentialOp]: (request: Request<O>) => Promise<CredentialResults[O]> } = {
-      open: (asked) => this.#open(asked),
-      'create-session': (asked) => this.#createSession(asked),
-      bootstrap: (asked) => this.#bootstrap(asked),
-      invite: (asked) => this.#invite(asked),
-      redeem: (asked) => this.#redeem(asked),
-      'change-password': (asked) => this.#changePassword(asked),
-      'prepare-pin': (asked) => this.#preparePin(asked),
-      'apply-pin': (asked) => this.#applyPin(asked),
+      open: (input) => this.#open(input),
+      'create-session': (input) => this.#createSession(input),
+      bootstrap: (input) => this.#bootstrap(input),
+      invite: (input) => this.#invite(input),
+      redeem: (input) => this.#redeem(input),
+      'change-password': (input) => this.#changePassword(input),
+      'prepare-pin': (input) => this.#preparePin(input),
+      'apply-pin': (input) => this.#applyPin(input),
     };
     return handlers[request.op as Op](request);
   }
@@ -121,7 +121,7 @@ export class Vault {
 
   #invite({ proof, invitee, expiresAt }: Request<'invite'>): Promise<CredentialResults['invite']> {
     return this.#opener.with(proof, [], (opened) => {
-      const keyVersion = administrator(opened, proof);
+      const keyVersion = requireAdministrator(opened, proof);
       const code = randomSecret();
       const key = secretKey('invitation', code);
       const sealed = sealFields(key, context.invitation(invitee, keyVersion, expiresAt), [opened.organizationKey]);
@@ -164,7 +164,7 @@ export class Vault {
 
   #preparePin({ proof, credentials, version, pin }: Request<'prepare-pin'>): Promise<CredentialResults['prepare-pin']> {
     return this.#opener.with(proof, credentials, (opened) => {
-      const keyVersion = administrator(opened, proof);
+      const keyVersion = requireAdministrator(opened, proof);
       const [row] = credentials;
       const { organization } = opened.user;
       const current = openCredential(
@@ -190,7 +190,7 @@ export class Vault {
   #applyPin(request: Request<'apply-pin'>): Promise<CredentialResults['apply-pin']> {
     const { proof, credentials, sessions } = request;
     return this.#opener.with(proof, [], async (opened) => {
-      administrator(opened, proof);
+      requireAdministrator(opened, proof);
       const { organizationKey: key, user } = opened;
       const [current, next] = credentials.map(({ version, keyVersion, sealed, archive }) => {
         const bound = context.credential(user.organization, keyVersion, version);
@@ -217,7 +217,7 @@ export class Vault {
   }
 
   async #change(
-    opened: Opened,
+    opened: OpenedCredentials,
     { version, credential }: { version: number; credential: Credential },
     { changedAtToken, brought }: Pick<Request<'apply-pin'>, 'changedAtToken' | 'brought'>,
   ): Promise<Buffer | undefined> {
@@ -242,7 +242,7 @@ export class Vault {
 }
 
 /** @returns the version of the organization key. @throws CredentialError when the proof is not an administrator's */
-function administrator({ user, organizationKey }: Opened, proof: OpenProof): number {
+function requireAdministrator({ user, organizationKey }: OpenedCredentials, proof: OpenProof): number {
   if (user.role !== 'administrator' || organizationKey.length !== KEY_BYTES) {
     throw new CredentialError('NOT_ADMINISTRATOR', "This operation requires an administrator's session.");
   }

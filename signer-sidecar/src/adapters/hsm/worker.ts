@@ -29,7 +29,7 @@ const DRAIN_MS = 5_000;
  * Maximum time that a result waits to be batched while other signatures are running. A separate message costs the two
  * processes about a tenth of the CPU time of a SoftHSM signature.
  */
-const TOGETHER_MS = 2;
+const BATCH_WINDOW_MS = 2;
 
 type Start = Extract<ControlToWorker, { type: 'start' }>;
 
@@ -64,8 +64,8 @@ class Worker {
   #pool: SigningPool | undefined;
   #logins = 0;
   #signTimeoutMs = 0;
-  #looking = false;
-  #ending = false;
+  #rereading = false;
+  #exiting = false;
 
   constructor(channel: Socket) {
     this.#channel = channel;
@@ -82,8 +82,8 @@ class Worker {
 
   /** Reports a fatal error and exits. Exiting with signatures in flight is safe, but finalizing the module is not. */
   fail(error: HsmError): void {
-    if (this.#ending) return;
-    this.#ending = true;
+    if (this.#exiting) return;
+    this.#exiting = true;
     this.#send({ type: 'failed', code: error.code, message: error.message });
     this.#channel.end(() => process.exit(1));
   }
@@ -94,7 +94,7 @@ class Worker {
         this.#send({ type: 'pong' });
         break;
       case 'look-at-keys':
-        void this.#lookAtKeys();
+        void this.#rereadKeys();
         break;
       case 'stop':
         void this.#stop();
@@ -136,7 +136,7 @@ class Worker {
     } else {
       await this.#startWithFile(options.pinFile, options.softhsm?.directory);
     }
-    setInterval(() => this.#look(), start.healthIntervalMs).unref();
+    setInterval(() => this.#checkToken(), start.healthIntervalMs).unref();
   }
 
   async #startWithFile(file: string, softHsmDirectory: string | undefined): Promise<void> {
@@ -150,7 +150,7 @@ class Worker {
         until: Number.POSITIVE_INFINITY,
       });
     } catch (error) {
-      this.fail(ofFile(error, file));
+      this.fail(pinFileError(error, file));
     } finally {
       pin.fill(0);
     }
@@ -237,7 +237,7 @@ class Worker {
     buffer.writeUInt32BE(id, offset);
     signature.copy(buffer, offset + 4, 0, 64);
     buffer[offset + 68] = parity;
-    if (this.#pool?.busy) this.#flushing ??= setTimeout(this.#flush, TOGETHER_MS);
+    if (this.#pool?.busy) this.#flushing ??= setTimeout(this.#flush, BATCH_WINDOW_MS);
     else setImmediate(this.#flush);
   }
 
@@ -253,10 +253,10 @@ class Worker {
   }
 
   /** Checks that the token is present. The gateway tests signing, because this process signs only on request. */
-  #look(): void {
+  #checkToken(): void {
     if (this.#login?.pool?.busy) return; // running signatures would detect a missing token
     try {
-      this.#login?.look();
+      this.#login?.checkPresent();
     } catch (thrown) {
       const error = fromPkcs11(thrown, 'health check');
       if (!isBusy(error)) this.fail(error);
@@ -264,9 +264,9 @@ class Worker {
   }
 
   /** Rereads the keys, which another program may have changed. */
-  async #lookAtKeys(): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
+  async #rereadKeys(): Promise<void> {
+    if (this.#rereading) return;
+    this.#rereading = true;
     try {
       const keys = await this.#login?.keys();
       if (keys !== undefined) this.#send({ type: 'keys', keys });
@@ -274,12 +274,12 @@ class Worker {
       // A key can be deleted during the read. The health check decides whether the token works.
       this.#log('warn', `cannot read the token's keys: ${fromPkcs11(error, 'listing the keys').message}`);
     } finally {
-      this.#looking = false;
+      this.#rereading = false;
     }
   }
 
   async #stop(): Promise<void> {
-    this.#ending = true;
+    this.#exiting = true;
     const forced = setTimeout(() => process.exit(0), DRAIN_MS);
     await this.#login?.stop();
     clearTimeout(forced);
@@ -301,7 +301,7 @@ class Worker {
 }
 
 /** Converts a login failure to an error that points to the PIN file. */
-function ofFile(error: unknown, file: string): HsmError {
+function pinFileError(error: unknown, file: string): HsmError {
   if (!(error instanceof CredentialError)) return fromPkcs11(error, 'starting');
   if (error.code === 'PIN_LOCKED') return new HsmError('PIN_LOCKED', error.message);
   return new HsmError('PIN_INCORRECT', `${error.message} Put the correct PIN in ${file}.`);

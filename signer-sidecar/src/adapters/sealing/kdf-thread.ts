@@ -9,7 +9,7 @@ export interface DeriveRequest {
   iterations: number;
 }
 
-export interface DeriveAnswer {
+export interface DeriveResponse {
   key: Uint8Array<ArrayBuffer>;
 }
 
@@ -22,7 +22,7 @@ export function runKdfThread(): void {
     const key = new Uint8Array(derived);
     derived.fill(0);
     // Transfer the buffer, so that no copy of the key stays in this thread.
-    parentPort!.postMessage({ key } satisfies DeriveAnswer, [key.buffer]);
+    parentPort!.postMessage({ key } satisfies DeriveResponse, [key.buffer]);
   });
 }
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import type { DeriveAnswer, DeriveRequest } from './kdf-thread.ts';
+import type { DeriveRequest, DeriveResponse } from './kdf-thread.ts';
 import { CredentialError } from './types.ts';
 
 /** OWASP Password Storage Cheat Sheet, for PBKDF2-HMAC-SHA256. Rows keep their own count, so that this can rise. */
@@ -41,7 +41,7 @@ export class KdfThread implements Kdf {
     this.#options = options;
     const { file, argv } = entry();
     this.#worker = new Worker(file, { argv, env: {}, stdin: false });
-    this.#worker.on('message', ({ key }: DeriveAnswer) => this.#pending.shift()?.resolve(Buffer.from(key.buffer)));
+    this.#worker.on('message', ({ key }: DeriveResponse) => this.#pending.shift()?.resolve(Buffer.from(key.buffer)));
     this.#worker.on('error', (error) => {
       for (const { reject } of this.#pending.splice(0)) reject(error);
       onFailure(error);

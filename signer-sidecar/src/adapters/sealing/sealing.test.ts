@@ -35,7 +35,7 @@ const wrap = { keyVersion: 1, version: 1, iterations: 600_000, salt: 'c2FsdA==' 
 const session = { id: '22222222-2222-4222-8222-222222222222', keyVersion: 1, credentialVersion: 1, expiresAt: 1_000 };
 
 /** Contexts for each kind of ciphertext, each differing from the first in one field. */
-const elsewhere: [string, (readonly (string | number)[])[]][] = [
+const contextVariants: [string, (readonly (string | number)[])[]][] = [
   [
     'a credential',
     [
@@ -89,7 +89,7 @@ const elsewhere: [string, (readonly (string | number)[])[]][] = [
 ];
 
 describe('sealed data', () => {
-  it.each(elsewhere)('%s decrypts only in its own context', (_, contexts) => {
+  it.each(contextVariants)('%s decrypts only in its own context', (_, contexts) => {
     const plain = randomBytes(40);
     for (const bound of contexts) {
       const sealed = seal(key, bound, plain);

@@ -8,7 +8,7 @@ import { hasPgBouncer, startPgBouncer, type TestPgBouncer } from '../../../test/
 import { type PasswordLogin, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { dumpStore } from '../../domain/backup/store-dump.ts';
 import { runLoadDatabase } from '../../programs/load-database.ts';
-import { tryDatabase } from '../../server/evidence/database.ts';
+import { probeDatabase } from '../../server/evidence/database.ts';
 import { type PostgresOptions, PostgresStore } from './postgres.ts';
 import type { PostgresConfig } from './postgres-login.ts';
 import type { Queries } from './store.ts';
@@ -174,7 +174,7 @@ test.skipIf(!hasPgBouncer()).each([
   async (settings, plaintext, withoutCertificate) => {
     const bouncer = await startPgBouncer(server, login, settings);
     onTestFinished(bouncer.stop);
-    expect(await tryDatabase({ ...bouncer.config, name: 'managed' })).toMatchObject({
+    expect(await probeDatabase({ ...bouncer.config, name: 'managed' })).toMatchObject({
       plaintext: { outcome: plaintext },
       withoutCertificate: { outcome: withoutCertificate },
     });

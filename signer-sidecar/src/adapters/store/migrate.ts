@@ -67,7 +67,7 @@ const INDEX_LOCK = 7_202_613; // 7_202_612 is used in audit/checkpoints.ts
  * @param concurrently leaves the indexes of a non-empty table to `buildIndexes`
  * @returns names of the applied migrations
  */
-export async function migrate(queries: Queries, exec: Exec, beside = false): Promise<string[]> {
+export async function migrate(queries: Queries, exec: Exec, concurrently = false): Promise<string[]> {
   await queries.query('SELECT pg_advisory_xact_lock($1)', [LOCK]);
   // A statement that waits for a table lock blocks all others, and a backup can hold the table for minutes. Fail and
   // retry instead.
@@ -86,7 +86,7 @@ export async function migrate(queries: Queries, exec: Exec, beside = false): Pro
     applied.push(migration.name);
   }
   const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
-  if (!beside || !row!.some) await buildIndexes(queries, exec);
+  if (!concurrently || !row!.some) await buildIndexes(queries, exec);
   return applied;
 }
 
@@ -111,8 +111,8 @@ export async function mayBuildIndexes(queries: Queries): Promise<boolean> {
 }
 
 /** @param concurrently allows writes during the build. It cannot run inside a transaction, and waits for open ones. */
-export async function buildIndexes(queries: Queries, exec: Exec, beside = false): Promise<void> {
-  const how = beside ? 'CONCURRENTLY' : '';
+export async function buildIndexes(queries: Queries, exec: Exec, concurrently = false): Promise<void> {
+  const how = concurrently ? 'CONCURRENTLY' : '';
   for (const { name, partly } of await missingIndexes(queries)) {
     if (partly) await exec(`DROP INDEX ${how} ${name}`);
     await exec(`CREATE INDEX ${how} ${name} ON ${indexes[name]}`);

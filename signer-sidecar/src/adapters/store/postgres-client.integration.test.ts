@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresClient } from './postgres-client.ts';
@@ -33,9 +33,9 @@ test('refuses a certificate for another host name', async () => {
 });
 
 test('refuses a certificate from another CA', async () => {
-  const stranger = await createAuthority({ commonName: 'stranger', now: new Date(), days: 1 });
+  const otherCa = await createCa({ commonName: 'stranger', now: new Date(), days: 1 });
   const caFile = join(server.directory, 'stranger.crt');
-  writeFileSync(caFile, stranger.certificatePem);
+  writeFileSync(caFile, otherCa.certificatePem);
   await expect(connect({ caFile })).rejects.toMatchObject({ code: expect.stringMatching(/CERT|SIGNATURE/) });
 });
 
@@ -58,12 +58,12 @@ test('an empty CA file does not fall back to the public CAs', async () => {
 });
 
 test('refuses a server without TLS', async () => {
-  const heard: Buffer[] = [];
+  const received: Buffer[] = [];
   const plain = createServer((socket) => {
     socket
       .on('error', () => undefined)
       .on('data', (bytes) => {
-        heard.push(bytes);
+        received.push(bytes);
         socket.write('N');
       });
   });
@@ -71,7 +71,7 @@ test('refuses a server without TLS', async () => {
   try {
     const { port } = plain.address() as AddressInfo;
     await expect(connect({ port })).rejects.toThrow('does not support SSL');
-    expect(Buffer.concat(heard)).toHaveLength(8); // only the SSLRequest message
+    expect(Buffer.concat(received)).toHaveLength(8); // only the SSLRequest message
   } finally {
     plain.close();
   }

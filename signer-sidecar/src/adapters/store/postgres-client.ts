@@ -5,7 +5,7 @@ import { isLoginRefusal, SilenceError } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
 
 /** Number of watchdog ticks after which a query times out. */
-export const LOOKS = 10;
+export const WATCHDOG_TICKS = 10;
 export const CONNECT_MS = 5_000;
 
 /** Server settings by name, in milliseconds. */
@@ -28,7 +28,7 @@ export class PostgresClient extends pg.Client {
   readonly #password: string | undefined;
   #begin = 'BEGIN';
   #busy = false;
-  #looks = 0;
+  #ticks = 0;
   #unreplicated = false;
 
   /** @throws Error when a certificate or password file cannot be read */
@@ -77,7 +77,7 @@ export class PostgresClient extends pg.Client {
    */
   async run<Row extends object>(statement: pg.QueryConfig): Promise<Row[]> {
     this.#busy = true;
-    this.#looks = 0;
+    this.#ticks = 0;
     const { rows } = await this.query<Row>(statement);
     if (this.#unreplicated) throw new Error('the commit was not confirmed by a synchronous standby');
     return rows;
@@ -96,10 +96,10 @@ export class PostgresClient extends pg.Client {
   }
 
   /** Closes the connection if the same query has been pending for more than WATCHDOG_TICKS calls. */
-  look(): void {
+  tick(): void {
     if (!this.#busy) return;
-    this.#looks += 1;
-    if (this.#looks > LOOKS) this.destroy(new SilenceError('the database server did not respond in time'));
+    this.#ticks += 1;
+    if (this.#ticks > WATCHDOG_TICKS) this.destroy(new SilenceError('the database server did not respond in time'));
   }
 
   /** Closes the socket. Unlike `end`, this does not wait for the server. */

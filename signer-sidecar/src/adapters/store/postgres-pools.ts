@@ -1,7 +1,7 @@
 /** Opens, monitors and replaces one gateway's database connections. */
 import pg from 'pg';
 import type { Logger } from 'pino';
-import { CONNECT_MS, LOOKS, PostgresClient, type Timeouts } from './postgres-client.ts';
+import { CONNECT_MS, PostgresClient, type Timeouts, WATCHDOG_TICKS } from './postgres-client.ts';
 import { describeError, isLoginRefusal, sqlState, suggestsFailover } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
 import { CommitUnknownError, StoreUnavailableError } from './store.ts';
@@ -48,10 +48,10 @@ export class PostgresPools {
     };
     this.#pools = { main: this.#newPool(options.connections), apart: this.#newPool(APART) };
     this.#watch = setInterval(() => {
-      for (const client of this.#clients.keys()) client.look();
+      for (const client of this.#clients.keys()) client.tick();
       this.#pools.main.options.max = options.connections;
       this.#pools.apart.options.max = APART;
-    }, options.answerMs / LOOKS).unref();
+    }, options.answerMs / WATCHDOG_TICKS).unref();
   }
 
   #newPool(max: number): pg.Pool {

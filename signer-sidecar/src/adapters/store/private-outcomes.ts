@@ -59,7 +59,7 @@ export async function storePrivateOutcomes(queries: Queries, receipts: MinedTran
  * @returns the name of the TesseraNode through which this user sent the private transaction, or undefined if they did
  * not send it
  */
-export async function tesseraOfOwn(
+export async function tesseraOfUserTransaction(
   queries: Queries,
   hash: string,
   { issuer, subject }: { issuer: string; subject: string },

@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from './embedded.ts';
 import type { Queries } from './store.ts';
-import { transactionById, transactionsOf } from './transaction-views.ts';
+import { listTransactions, transactionById } from './transaction-views.ts';
 import { endTransaction, insertTransactions, markMined, markSent } from './transactions.ts';
 
 const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
@@ -88,25 +88,25 @@ test('prefers the live transaction when deterministic signatures give two the sa
 
 test("pages through a user's own transactions, newest first", async () => {
   const carol = { issuer: 'i', subject: 'carol' };
-  const made: string[] = [];
-  for (let index = 0; index < 5; index += 1) made.unshift((await insert('carol')).id);
-  const first = await transactionsOf(store, carol, { limit: 2 });
-  const second = await transactionsOf(store, carol, { limit: 2, before: first[1]!.id });
-  const rest = await transactionsOf(store, carol, { limit: 200, before: second[1]!.id });
-  expect([...first, ...second, ...rest].map(({ id }) => id)).toEqual(made);
-  expect((await transactionsOf(store, alice, { limit: 200 })).some(({ id }) => made.includes(id))).toBe(false);
+  const created: string[] = [];
+  for (let index = 0; index < 5; index += 1) created.unshift((await insert('carol')).id);
+  const first = await listTransactions(store, carol, { limit: 2 });
+  const second = await listTransactions(store, carol, { limit: 2, before: first[1]!.id });
+  const rest = await listTransactions(store, carol, { limit: 200, before: second[1]!.id });
+  expect([...first, ...second, ...rest].map(({ id }) => id)).toEqual(created);
+  expect((await listTransactions(store, alice, { limit: 200 })).some(({ id }) => created.includes(id))).toBe(false);
 });
 
 test('orders the transactions of one commit by nonce across pages', async () => {
-  const made: string[] = [];
+  const created: string[] = [];
   await store.transaction(async (queries) => {
-    for (let index = 0; index < 9; index += 1) made.unshift((await insert('dave', {}, queries)).id);
+    for (let index = 0; index < 9; index += 1) created.unshift((await insert('dave', {}, queries)).id);
   });
   const dave = { issuer: 'i', subject: 'dave' };
   const seen: string[] = [];
-  for (let page = await transactionsOf(store, dave, { limit: 2 }); page.length > 0; ) {
+  for (let page = await listTransactions(store, dave, { limit: 2 }); page.length > 0; ) {
     seen.push(...page.map(({ id }) => id));
-    page = await transactionsOf(store, dave, { limit: 2, before: seen.at(-1) });
+    page = await listTransactions(store, dave, { limit: 2, before: seen.at(-1) });
   }
-  expect(seen).toEqual(made);
+  expect(seen).toEqual(created);
 });

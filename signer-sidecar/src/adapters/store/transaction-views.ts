@@ -73,7 +73,7 @@ export async function transactionById(
  * Lists the transactions of one user, or of all users, newest first. Those of one commit share a timestamp and are
  * ordered by nonce.
  */
-export async function transactionsOf(
+export async function listTransactions(
   queries: Queries,
   owner: Owner | undefined,
   { limit, before, state }: Page,

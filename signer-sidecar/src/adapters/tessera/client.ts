@@ -10,7 +10,7 @@ import {
   privacyUnavailable,
   RpcError,
 } from '../../base/errors.ts';
-import { AnswerBudget, MAX_ANSWER_BYTES, ownMeter } from '../geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/answer-budget.ts';
 import { readDefaultSender } from './default-sender.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -31,7 +31,7 @@ export interface StoredPayload {
  * The Tessera operations that the signer needs, served by the node's own Tessera or through another of the
  * organization's gateways.
  */
-export interface PayloadKeeper {
+export interface PayloadStore {
   /** Whether there is a Tessera to send to. */
   available(): boolean;
   /**
@@ -43,12 +43,12 @@ export interface PayloadKeeper {
   holds(stored: StoredPayload, payload: Uint8Array): Promise<boolean>;
 }
 
-interface Answer {
+interface TesseraResponse {
   status: number;
   text: string;
 }
 
-export class TesseraClient implements PayloadKeeper {
+export class TesseraClient implements PayloadStore {
   readonly name: string;
   readonly #pool: Pool;
   /** For users' reads, which must not delay sends. */
@@ -89,7 +89,7 @@ export class TesseraClient implements PayloadKeeper {
   async store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload> {
     const sender = from ?? (this.#sendersFile && (await readDefaultSender(this.#sendersFile, this.name)));
     const body = { payload: Buffer.from(payload).toString('base64'), from: sender };
-    const { status, text } = await this.#ask('POST', '/storeraw', body);
+    const { status, text } = await this.#request('POST', '/storeraw', body);
     if (status === 404 && from !== undefined) {
       throw invalidParams('privateFrom: Tessera does not have this key', {
         field: 'privateFrom',
@@ -174,11 +174,11 @@ export class TesseraClient implements PayloadKeeper {
     }
   }
 
-  #transaction(digest: string, isRaw: boolean): Promise<Answer> {
-    return this.#ask('GET', transactionPath(digest, isRaw));
+  #transaction(digest: string, isRaw: boolean): Promise<TesseraResponse> {
+    return this.#request('GET', transactionPath(digest, isRaw));
   }
 
-  async #ask(method: 'GET' | 'POST', path: string, body?: object): Promise<Answer> {
+  async #request(method: 'GET' | 'POST', path: string, body?: object): Promise<TesseraResponse> {
     try {
       const response = await this.#pool.request({
         method,
@@ -203,7 +203,7 @@ function transactionPath(digest: string, isRaw: boolean): string {
 }
 
 async function metered(body: Dispatcher.ResponseData['body']): Promise<string> {
-  const reading = (AnswerBudget.current() ?? ownMeter(MAX_ANSWER_BYTES))((error) => body.destroy(error));
+  const reading = (ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES))((error) => body.destroy(error));
   const chunks: Buffer[] = [];
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {

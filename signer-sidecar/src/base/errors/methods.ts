@@ -9,8 +9,8 @@ export const filterNotFound = () =>
   });
 
 /** @param whose `user`: the caller is at the limit. `gateway`: the gateway's memory for filters is full. */
-export const tooManyFilters = (whose: 'user' | 'gateway', limit: string) =>
-  new RpcError(codes.limit, `too many filters: the limit per ${whose} is ${limit}`, {
+export const tooManyFilters = (per: 'user' | 'gateway', limit: string) =>
+  new RpcError(codes.limit, `too many filters: the limit per ${per} is ${limit}`, {
     reason: 'too_many_filters',
     retryable: true,
     action:

@@ -301,8 +301,8 @@ export const nodeBusy = () =>
   );
 
 /** @param whose `gateway`: the limit is shared with other users */
-export const tooManySubscriptions = (whose: 'WebSocket' | 'gateway', limit: number) =>
-  new RpcError(codes.limit, `too many subscriptions: the limit per ${whose} is ${limit}`, {
+export const tooManySubscriptions = (per: 'WebSocket' | 'gateway', limit: number) =>
+  new RpcError(codes.limit, `too many subscriptions: the limit per ${per} is ${limit}`, {
     reason: 'too_many_subscriptions',
     retryable: true,
     limit,

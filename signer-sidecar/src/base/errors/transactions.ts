@@ -96,10 +96,10 @@ export const givenUp = (transactionId: string, hash: string, why: string) =>
  * A private transaction is sent only if its payload reached every recipient.
  * @param nodeMessage Tessera's error as the node reports it, which names the unreachable key
  */
-export const recipientUnavailable = (words: string) =>
+export const recipientUnavailable = (nodeMessage: string) =>
   new RpcError(
     codes.server,
-    `the payload did not reach every recipient (${words.trim()}); nothing was sent and the nonce was released`,
+    `the payload did not reach every recipient (${nodeMessage.trim()}); nothing was sent and the nonce was released`,
     {
       reason: 'recipient_unavailable',
       retryable: true,
@@ -109,9 +109,9 @@ export const recipientUnavailable = (words: string) =>
   );
 
 /** @param nodeMessage the node's refusal of a `privacyFlag` other than 0 */
-export const privacyEnhancementsDisabled = (words: string) =>
+export const privacyEnhancementsDisabled = (nodeMessage: string) =>
   transactionRejected(
-    words,
+    nodeMessage,
     'The genesis does not enable privacy enhancements at the current block: omit privacyFlag. To enable them, create the Consortium with spec.genesis.create.privacyEnhancements: true, or import a genesis that has them. The operator cannot add them to a running network.',
   );
 

@@ -1,5 +1,5 @@
 /** The signer's accounts. Each is identified by its address and bound to one HSM key and one chain. */
-import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
 
@@ -70,7 +70,7 @@ export class AccountBoundElsewhereError extends Error {
 }
 
 /** Registers the accounts in the database, and checks that existing ones are bound to this chain. */
-export async function bindAccounts(store: Store, accounts: Accounts, chain: DoorConfig['chain']): Promise<void> {
+export async function bindAccounts(store: Store, accounts: Accounts, chain: GatewayConfig['chain']): Promise<void> {
   const configurations = [`${chain.genesisSha256}/${chain.configHash}`, ...(chain.earlier ?? [])];
   for (const account of accounts.all()) {
     await store.query(

@@ -10,9 +10,9 @@ import type { Account } from './accounts.ts';
  * Unlike a generated key, an imported one can be imported again with the same address and weaker attributes.
  * @throws RpcError when the token reports that the account's imported key can be exported
  */
-export function assertImportedKeyProtected(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>, account: Account): void {
+export function assertImportedKeyProtected(hsm: Pick<HsmClient, 'keys' | 'observedKeys'>, account: Account): void {
   if (!account.imported) return;
-  const key = (hsm.seenKeys?.() ?? hsm.keys()).find(({ id }) => id === account.keyId);
+  const key = (hsm.observedKeys?.() ?? hsm.keys()).find(({ id }) => id === account.keyId);
   if (key === undefined || isProtected(key.attributes, account.exportable)) return;
   const message = `the imported key of account ${account.name} can be exported; import it again as sensitive and not extractable`;
   throw hsmUnavailable('KEY_EXPORTABLE', false, new Error(message));

@@ -34,10 +34,10 @@ export interface CheckpointOptions {
   /** Age of the last checkpoint, in seconds, at which any new entry makes the next one due. */
   everySeconds: number;
   /** Polling interval, in milliseconds. */
-  lookMs: number;
+  pollMs: number;
 }
 
-export const defaultCheckpoints: CheckpointOptions = { everyEntries: 1_000, everySeconds: 60, lookMs: 5_000 };
+export const defaultCheckpoints: CheckpointOptions = { everyEntries: 1_000, everySeconds: 60, pollMs: 5_000 };
 
 /** The key that signs checkpoints. */
 export interface CheckpointKey {
@@ -84,10 +84,10 @@ export interface CheckpointerParts {
 }
 
 /** `busy`: another gateway holds the lock. `none`: no checkpoint is due. */
-type Look = { kind: 'none' | 'busy' } | { kind: 'made'; signed: SignedCheckpoint };
+type PollResult = { kind: 'none' | 'busy' } | { kind: 'made'; signed: SignedCheckpoint };
 
 interface State {
-  last: { number: number; hash: string; entries: number; ageSeconds: number; madeAt: number } | undefined;
+  last: { number: number; hash: string; entries: number; ageSeconds: number; createdAt: number } | undefined;
   heads: Head[];
   entries: number;
 }
@@ -105,12 +105,12 @@ export class Checkpointer {
 
   /** Polls immediately, then every `pollMs` until `stop()`. */
   start(): void {
-    const turn = () => {
-      this.#running = this.#turn().finally(() => {
-        if (!this.#stopped) this.#timer = setTimeout(turn, this.#parts.options.lookMs).unref();
+    const tick = () => {
+      this.#running = this.#pollAndLogFailure().finally(() => {
+        if (!this.#stopped) this.#timer = setTimeout(tick, this.#parts.options.pollMs).unref();
       });
     };
-    turn();
+    tick();
   }
 
   async stop(): Promise<void> {
@@ -119,10 +119,10 @@ export class Checkpointer {
     await this.#running;
   }
 
-  async #turn(): Promise<void> {
+  async #pollAndLogFailure(): Promise<void> {
     const { log, onFailure } = this.#parts;
     try {
-      await this.look();
+      await this.poll();
       this.#lastFailure = undefined;
     } catch (error) {
       onFailure?.();
@@ -133,24 +133,24 @@ export class Checkpointer {
   }
 
   /** Creates a checkpoint if one is due. */
-  async look(): Promise<Look> {
+  async poll(): Promise<PollResult> {
     const { store, log, onLast } = this.#parts;
     const state = await readState(store);
-    if (state.last !== undefined) onLast?.(state.last.madeAt);
+    if (state.last !== undefined) onLast?.(state.last.createdAt);
     if (!this.#due(state)) return { kind: 'none' };
-    const look = await store.transaction(async (queries): Promise<Look> => {
+    const result = await store.transaction(async (queries): Promise<PollResult> => {
       const [row] = await queries.query<{ got: boolean }>('SELECT pg_try_advisory_xact_lock($1) AS got', [LOCK]);
       if (row?.got !== true) return { kind: 'busy' };
       const now = await readState(queries);
       if (!this.#due(now)) return { kind: 'none' };
-      return { kind: 'made', signed: await this.#make(queries, now) };
+      return { kind: 'made', signed: await this.#create(queries, now) };
     });
-    if (look.kind === 'made') {
+    if (result.kind === 'made') {
       // Logs are stored outside the database, so this line reveals a later truncation of the audit tables.
-      log.info(look.signed, 'audit checkpoint');
+      log.info(result.signed, 'audit checkpoint');
       onLast?.(Date.now() / 1000);
     }
-    return look;
+    return result;
   }
 
   #due({ last, entries }: State): boolean {
@@ -160,7 +160,7 @@ export class Checkpointer {
     return fresh >= everyEntries || (fresh > 0 && last.ageSeconds >= everySeconds);
   }
 
-  async #make(queries: Transaction, state: State): Promise<SignedCheckpoint> {
+  async #create(queries: Transaction, state: State): Promise<SignedCheckpoint> {
     const { audit, key, organization, chainId } = this.#parts;
     const signedBy = key.name();
     if (signedBy === undefined)
@@ -214,7 +214,7 @@ async function readState(queries: Queries): Promise<State> {
             hash: String(last.hash),
             entries: (JSON.parse(String(last.checkpoint)) as Checkpoint).entries,
             ageSeconds: Number(last.age),
-            madeAt: Number(last.made),
+            createdAt: Number(last.made),
           },
     heads,
     entries: heads.reduce((sum, { writer, sequence }) => sum + (writer.endsWith(`/${LANE}`) ? 0 : sequence), 0),

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PGlite } from '@electric-sql/pglite';
-import { formerHash, GENESIS, type SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
+import { GENESIS, legacyEntryHash, type SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import pg from 'pg';
 import { pino } from 'pino';
@@ -15,7 +15,7 @@ import { until } from '../../../test/gateway/door-fixture.ts';
 import { failCommits } from '../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
-import type { ChainClient, UpstreamAnswer } from '../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
@@ -46,7 +46,7 @@ const typed = {
 /** Stand-in node that accepts every call. */
 const chain: ChainClient = {
   call: async (method) => (method === 'eth_getBlockByNumber' ? { gasLimit: '0x3938700' } : '0x0'),
-  batch: async (calls): Promise<UpstreamAnswer[]> => calls.map(() => ({ result: null })),
+  batch: async (calls): Promise<UpstreamResponse[]> => calls.map(() => ({ result: null })),
 };
 
 const user = (subject: string): Identity => ({
@@ -97,24 +97,24 @@ function checkpointer(store: Store, hsm: Keyed, node = 'n1', changes: object = {
     organization: 'alpha',
     chainId: CHAIN_ID,
     log,
-    options: { everyEntries: 1, everySeconds: 0, lookMs: 1e6 },
+    options: { everyEntries: 1, everySeconds: 0, pollMs: 1e6 },
     ...changes,
   });
 }
 
 /** Retries while the lock is busy: the test's signer creates its own first checkpoint concurrently. */
-async function lookInTurn(maker: Checkpointer): ReturnType<Checkpointer['look']> {
+async function pollUntilNotBusy(creator: Checkpointer): ReturnType<Checkpointer['poll']> {
   for (let attempt = 1; ; attempt++) {
-    const look = await maker.look();
-    if (look.kind !== 'busy' || attempt === 100) return look;
+    const result = await creator.poll();
+    if (result.kind !== 'busy' || attempt === 100) return result;
     await sleep(20);
   }
 }
 
-async function made(maker: Checkpointer): Promise<SignedCheckpoint> {
-  const look = await lookInTurn(maker);
-  if (look.kind !== 'made') throw new Error(`no checkpoint: ${look.kind}`);
-  return look.signed;
+async function createCheckpoint(creator: Checkpointer): Promise<SignedCheckpoint> {
+  const result = await pollUntilNotBusy(creator);
+  if (result.kind !== 'made') throw new Error(`no checkpoint: ${result.kind}`);
+  return result.signed;
 }
 
 async function lines(store: Store, options: Parameters<typeof exportAudit>[2] = { tail: true }): Promise<string[]> {
@@ -128,13 +128,13 @@ const count = async (store: Store) =>
   Number((await store.query<{ n: string }>('SELECT count(*) AS n FROM audit'))[0]!.n);
 
 /** Appends a format 1 entry, as old gateways still do during a rolling upgrade. */
-async function formerEntry(
+async function appendFormat1Entry(
   query: (sql: string, parameters: unknown[]) => Promise<unknown>,
   sequence: number,
   previous: string,
 ) {
   const entry = JSON.stringify({ action: 'message', subject: 'alice', sequence });
-  const hash = formerHash(previous, sequence, entry);
+  const hash = legacyEntryHash(previous, sequence, entry);
   const head =
     sequence === 1
       ? 'INSERT INTO audit_heads (sequence, hash, writer) VALUES ($1, $2, $3)'
@@ -151,7 +151,7 @@ async function formerEntry(
 }
 
 /** Tests shared by both databases. As in production there is one log: every test appends to it, and it must verify. */
-function behaviour(open: () => Promise<{ store: Store; former: string }>): void {
+function sharedTests(open: () => Promise<{ store: Store; former: string }>): void {
   let store: Store;
   let former: string;
   const hsm = new MemoryHsm(77);
@@ -169,9 +169,9 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
 
   test('migrates a version 1 database, whose chains continue and verify with the new ones', async () => {
     expect(await store.query('SELECT sequence FROM audit WHERE format = 1')).toHaveLength(2);
-    await formerEntry((sql, parameters) => store.query(sql, parameters), 3, former);
+    await appendFormat1Entry((sql, parameters) => store.query(sql, parameters), 3, former);
     await one.ask('personal_sign', ['0x68', hsm.account.address]);
-    expect((await lookInTurn(checkpointer(store, hsm))).kind).not.toBe('busy');
+    expect((await pollUntilNotBusy(checkpointer(store, hsm))).kind).not.toBe('busy');
     expect(await verifyAudit(await lines(store), { publicKey })).toMatchObject({
       ok: true,
       faults: [],
@@ -215,17 +215,17 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
   });
 
   test('commits the entry before requesting the signature', async () => {
-    const seen: number[] = [];
+    const entryCounts: number[] = [];
     const before = await count(store);
     hsm.before = async (digest) => {
       const hex = `0x${Buffer.from(digest).toString('hex')}`;
-      seen.push((await store.query('SELECT 1 AS one FROM audit WHERE entry LIKE $1', [`%${hex}%`])).length);
+      entryCounts.push((await store.query('SELECT 1 AS one FROM audit WHERE entry LIKE $1', [`%${hex}%`])).length);
     };
     const sign = { from: hsm.account.address, to: receiver, nonce: '0x63', gas: '0x5208' };
     await one.ask('personal_sign', ['0x6869', hsm.account.address]);
     await one.ask('eth_signTransaction', [sign]);
     hsm.before = undefined;
-    expect(seen).toEqual([1, 1]);
+    expect(entryCounts).toEqual([1, 1]);
     expect(await count(store)).toBe(before + 2);
   });
 
@@ -233,14 +233,14 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     const signed = hsm.signed;
     const before = await count(store);
     await store.query('ALTER TABLE audit ADD CONSTRAINT full_disk CHECK (sequence < 0) NOT VALID');
-    const asked = [
+    const requests = [
       one.ask('personal_sign', ['0x68', hsm.account.address]),
       one.ask('eth_signTypedData_v4', [hsm.account.address, typed]),
       one.ask('eth_signTransaction', [{ from: hsm.account.address, to: receiver, nonce: '0x63', gas: '0x5208' }]),
       one.send(),
       one.send('bob'),
     ];
-    for (const result of await Promise.allSettled(asked)) {
+    for (const result of await Promise.allSettled(requests)) {
       expect((result as PromiseRejectedResult).reason).toMatchObject({
         code: -32603,
         httpStatus: 503,
@@ -272,17 +272,17 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
         await expect(fill()).rejects.toThrow('no room');
       } else {
         await one.send();
-        await expect(lookInTurn(checkpointer(store, hsm))).rejects.toThrow('no room');
+        await expect(pollUntilNotBusy(checkpointer(store, hsm))).rejects.toThrow('no room');
       }
       await commitAgain();
     }
     expect(await fill()).toHaveLength(2);
-    await made(checkpointer(store, hsm));
+    await createCheckpoint(checkpointer(store, hsm));
     hsm.before = undefined;
     expect(digests).toHaveLength(1 + 2 + 1 + 1 + 2 + 1);
     const all = await lines(store);
-    const told = entriesOf(all.filter((line) => !before.has(line))).map(({ digest }) => digest);
-    expect(told.sort()).toEqual(digests.sort());
+    const recorded = entriesOf(all.filter((line) => !before.has(line))).map(({ digest }) => digest);
+    expect(recorded.sort()).toEqual(digests.sort());
     expect((await verifyAudit(all, { publicKey })).faults).toEqual([]);
   });
 
@@ -309,7 +309,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     await two.signer.stop();
     expect(hsm.signed - signed).toBe(60);
     expect(await count(store)).toBe(before + 60);
-    const last = await made(checkpointer(store, hsm));
+    const last = await createCheckpoint(checkpointer(store, hsm));
     const report = await verifyAudit(await lines(store), { publicKey, lastCheckpoint: last });
     expect(report).toMatchObject({ ok: true, faults: [] });
     expect(report.heads.map(({ writer }) => writer)).toEqual(
@@ -325,7 +325,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
       ),
     );
     await twin.signer.stop();
-    await made(checkpointer(store, hsm));
+    await createCheckpoint(checkpointer(store, hsm));
     expect((await verifyAudit(await lines(store), { publicKey })).faults).toEqual([]);
   });
 
@@ -355,7 +355,7 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     for (let time = 0; time < 20; time += 1) await Promise.all([first.write(), second.write()]);
     const grown = (await chains()).filter(({ sequence }, index) => sequence !== before[index]!.sequence);
     expect(grown).toHaveLength(2);
-    await made(checkpointer(store, hsm));
+    await createCheckpoint(checkpointer(store, hsm));
     expect((await verifyAudit(await lines(store), { publicKey })).faults).toEqual([]);
   });
 
@@ -363,41 +363,41 @@ function behaviour(open: () => Promise<{ store: Store; former: string }>): void 
     const busy = checkpointer(store, hsm, 'n1');
     const other = checkpointer(store, hsm, 'n2');
     await one.send();
-    const looks = await Promise.all([busy.look(), other.look()]);
-    expect(looks.filter(({ kind }) => kind === 'made')).toHaveLength(1);
-    expect((await busy.look()).kind).toBe('none');
+    const results = await Promise.all([busy.poll(), other.poll()]);
+    expect(results.filter(({ kind }) => kind === 'made')).toHaveLength(1);
+    expect((await busy.poll()).kind).toBe('none');
     const after = (everyEntries: number, everySeconds: number) =>
-      checkpointer(store, hsm, 'n1', { options: { everyEntries, everySeconds, lookMs: 1e6 } });
+      checkpointer(store, hsm, 'n1', { options: { everyEntries, everySeconds, pollMs: 1e6 } });
     await one.send();
-    expect((await after(3, 1e6).look()).kind).toBe('none');
+    expect((await after(3, 1e6).poll()).kind).toBe('none');
     await one.send();
     await one.send();
-    expect((await after(3, 1e6).look()).kind).toBe('made');
+    expect((await after(3, 1e6).poll()).kind).toBe('made');
     await one.send();
-    expect((await after(1e6, 0).look()).kind).toBe('made');
+    expect((await after(1e6, 0).poll()).kind).toBe('made');
   });
 
   test('retries a checkpoint that the HSM failed to sign', async () => {
     await one.send();
-    const said: string[] = [];
-    const spy = pino({ level: 'info' }, { write: (line: string) => void said.push(line) });
+    const logged: string[] = [];
+    const spy = pino({ level: 'info' }, { write: (line: string) => void logged.push(line) });
     const events: (number | string)[] = [];
-    const maker = checkpointer(store, hsm, 'n1', {
+    const creator = checkpointer(store, hsm, 'n1', {
       log: spy,
-      options: { everyEntries: 1, everySeconds: 0, lookMs: 20 },
+      options: { everyEntries: 1, everySeconds: 0, pollMs: 20 },
       onLast: (seconds: number) => events.push(seconds),
       onFailure: () => events.push('failed'),
     });
     hsm.before = async () => {
       throw new Error('device error');
     };
-    maker.start();
+    creator.start();
     await until(() => events.includes('failed'));
     hsm.before = undefined;
-    await until(() => said.some((line) => line.includes('"audit checkpoint"')));
-    await maker.stop();
+    await until(() => logged.some((line) => line.includes('"audit checkpoint"')));
+    await creator.stop();
     // The log line alone is enough to detect truncation.
-    const { checkpoint, hash, signature } = JSON.parse(said.find((line) => line.includes('"audit checkpoint"'))!);
+    const { checkpoint, hash, signature } = JSON.parse(logged.find((line) => line.includes('"audit checkpoint"'))!);
     const report = await verifyAudit(await lines(store), {
       publicKey,
       lastCheckpoint: { checkpoint, hash, signature },
@@ -468,13 +468,13 @@ describe('embedded database', () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorum-audit-'));
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  behaviour(async () => {
+  sharedTests(async () => {
     const database = await PGlite.create(join(directory, 'db'));
     await database.exec(`${firstVersion}
       CREATE TABLE schema_migrations (version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now());
       INSERT INTO schema_migrations VALUES (1, 'signer')`);
     const query = (sql: string, parameters: unknown[]) => database.query(sql, parameters);
-    const former = await formerEntry(query, 2, await formerEntry(query, 1, GENESIS));
+    const former = await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
     await database.close();
     return { store: new EmbeddedStore(join(directory, 'db'), log), former };
   });
@@ -487,7 +487,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
   });
   afterAll(() => postgres?.stop());
 
-  behaviour(async () => {
+  sharedTests(async () => {
     const { host, port, database, user: name, caFile, certFile, keyFile } = postgres.config;
     const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file, 'utf8'));
     const client = new pg.Client({ host, port, database, user: name, ssl: { ca, cert, key } });
@@ -496,7 +496,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
       CREATE TABLE schema_migrations (version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now());
       INSERT INTO schema_migrations VALUES (1, 'signer')`);
     const query = (sql: string, parameters: unknown[]) => client.query(sql, parameters);
-    const former = await formerEntry(query, 2, await formerEntry(query, 1, GENESIS));
+    const former = await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
     await client.end();
     return { store: new PostgresStore(postgres.config, log, { checkMs: 100 }), former };
   });
@@ -520,7 +520,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await until(() => store.ready());
     await Promise.all([send(), ask('personal_sign', ['0x68', hsm.account.address])]);
     expect(hsm.signed).toBe(signed + 2);
-    await made(checkpointer(store, hsm, 'lost'));
+    await createCheckpoint(checkpointer(store, hsm, 'lost'));
     const keys = [new MemoryHsm(77), hsm].map((each) => each.keys()[0]!.publicKey);
     expect((await verifyAudit(await lines(store), { publicKey: keys })).faults).toEqual([]);
     await signer.stop();
@@ -542,7 +542,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
           await query('SELECT 1');
           return other!.lastError() === 'indexes are being built';
         }, 60_000);
-        await made(checkpointer(store, hsm, 'going-on'));
+        await createCheckpoint(checkpointer(store, hsm, 'going-on'));
       });
       await other!.whenReady();
     } finally {
@@ -572,7 +572,7 @@ test('verifies a checkpoint from a real token with the public key that the token
     await until(() => client.ready());
     const { signer, send } = await sidecar(store, hsm, 'n1');
     await Promise.all([send(), send('bob')]);
-    const last = await made(checkpointer(store, hsm));
+    const last = await createCheckpoint(checkpointer(store, hsm));
     const report = await verifyAudit(await lines(store), { publicKey: record.publicKey, lastCheckpoint: last });
     expect(report).toMatchObject({ ok: true, entries: 3, checkpoints: 1, uncovered: 1 });
     await signer.stop();

@@ -1,18 +1,18 @@
 /** Builders of audit entries. An entry holds names, counts and hashes, never a secret, message or call data. */
 
 import type {
+  AuditActor,
   AuditEntry,
   Gap,
   Purpose,
   TypedDomain,
   Verdict,
-  Who,
 } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Intent, TransactionBody } from '../../base/intent.ts';
 
 /** The caller, method and authorization verdict of a request. */
 export interface Origin {
-  who: Who;
+  who: AuditActor;
   method: string;
   verdict: Verdict;
 }
@@ -47,7 +47,7 @@ const NO_DIGEST = new Uint8Array(32);
 
 /** Builds the entry for a refused request. Its digest is all zeros, because nothing was signed. */
 export function refusalEntry(
-  who: Who,
+  who: AuditActor,
   account: { address: string; keyId: string },
   intent: Intent,
   rules: string[],
@@ -99,7 +99,7 @@ const kindOf: Record<string, Intent['kind']> = {
 
 /** Builds the entry for a signing request whose account is unknown or no longer signs. */
 export function wrongAccountEntry(
-  who: Who,
+  who: AuditActor,
   rules: readonly string[],
   method: string,
   address: string,

@@ -21,7 +21,7 @@ const SHARED_CHAINS = 8;
  * Batching delay under load, in milliseconds. One statement per entry doubles the cost of a request in the gateway and
  * the database. At half load, that added a third more latency than this delay does.
  */
-const TOGETHER_MS = 4;
+const BATCH_DELAY_MS = 4;
 /** The log is under load if the last commit is more recent than this, in milliseconds. A lone caller never waits. */
 const BUSY_MS = 5;
 
@@ -92,7 +92,7 @@ export class AuditLog {
     this.#running = true;
     await Promise.resolve(); // Lets the calls of one batch join the same group.
     while (this.#waiting.length > 0) {
-      if (performance.now() - this.#committedAt < BUSY_MS) await sleep(TOGETHER_MS);
+      if (performance.now() - this.#committedAt < BUSY_MS) await sleep(BATCH_DELAY_MS);
       const group = this.#waiting.splice(0, MAX_GROUP);
       try {
         await this.commit(group.map(({ entry }) => entry));

@@ -9,15 +9,15 @@ import { RateLimiter } from '../../base/limits.ts';
 import type { AuditLog } from './log.ts';
 
 /** Entry rate limits, per user and in total. */
-const OF_ONE = { perSecond: 0.2, burst: 20 };
-const OF_ALL = { perSecond: 5, burst: 200 };
+const PER_USER_LIMIT = { perSecond: 0.2, burst: 20 };
+const TOTAL_LIMIT = { perSecond: 5, burst: 200 };
 const MAX_USERS = 1_000;
 
 export class RefusalLog {
   readonly #audit: AuditLog;
   readonly #log: Logger;
-  readonly #ofOne: RateLimiter;
-  readonly #ofAll: RateLimiter;
+  readonly #perUser: RateLimiter;
+  readonly #total: RateLimiter;
   #leftOut = 0;
 
   /** @param now milliseconds, monotonic */
@@ -25,8 +25,8 @@ export class RefusalLog {
     this.#audit = audit;
     this.#log = log;
     const clock = now === undefined ? {} : { now };
-    this.#ofOne = new RateLimiter({ ...OF_ONE, ...clock, maxKeys: MAX_USERS });
-    this.#ofAll = new RateLimiter({ ...OF_ALL, ...clock, maxKeys: 1 });
+    this.#perUser = new RateLimiter({ ...PER_USER_LIMIT, ...clock, maxKeys: MAX_USERS });
+    this.#total = new RateLimiter({ ...TOTAL_LIMIT, ...clock, maxKeys: 1 });
   }
 
   /** Number of refusals skipped since the last written entry. */
@@ -37,16 +37,16 @@ export class RefusalLog {
   /** Writes a refusal's entry, or counts it as skipped. Never throws, so a failed write does not block the response. */
   async write(entry: AuditEntry): Promise<void> {
     const { issuer, subject } = entry.who;
-    if (this.#ofOne.take(JSON.stringify([issuer, subject])) > 0 || this.#ofAll.take('') > 0) {
+    if (this.#perUser.take(JSON.stringify([issuer, subject])) > 0 || this.#total.take('') > 0) {
       this.#leftOut += 1;
       return;
     }
     const leftOut = this.#leftOut;
     this.#leftOut = 0;
     const { rules } = entry.verdict;
-    const told = leftOut === 0 ? rules : [...rules, `${leftOut} refusals before have no entry`];
+    const recordedRules = leftOut === 0 ? rules : [...rules, `${leftOut} refusals before have no entry`];
     try {
-      await this.#audit.write({ ...entry, verdict: { ...entry.verdict, rules: told } });
+      await this.#audit.write({ ...entry, verdict: { ...entry.verdict, rules: recordedRules } });
     } catch (error) {
       this.#leftOut += leftOut;
       this.#log.error({ err: error, issuer, subject, rules }, 'failed to write the audit entry for a refused request');

@@ -7,13 +7,13 @@ import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fix
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import { touched, verifySignatures, verifyStored } from './verify-stored.ts';
+import { modificationCounters, verifySignatures, verifyStored } from './verify-stored.ts';
 
 /** Two chains, one of which starts with format 1 entries, and six checkpoints. */
 const log = new TestLog();
 for (let round = 0; round < 6; round += 1) {
   for (let entry = 0; entry < 4; entry += 1) {
-    if (round === 0) log.formerEntry('n1');
+    if (round === 0) log.format1Entry('n1');
     else log.entry('n1', `${round}${entry}`);
     log.entry('n2', `${round}${entry}`);
   }
@@ -125,15 +125,15 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('verifi
 
   // Must run before the tampering tests, whose changes reach the statistics late.
   test('counts deleted rows as modifications, but not inserted rows', async () => {
-    const before = await touched(store);
+    const before = await modificationCounters(store);
     const more = new TestLog();
     more.entry('n9');
     await restore(store, more.end());
     // Postgres updates its statistics after at least one second, or ten on an idle connection.
     await sleep(1_500);
-    expect(await touched(store)).toBe(before);
+    expect(await modificationCounters(store)).toBe(before);
     await store.query(`DELETE FROM audit WHERE writer = 'n9'`);
-    await vi.waitFor(async () => expect(await touched(store)).not.toBe(before), { timeout: 20_000 });
+    await vi.waitFor(async () => expect(await modificationCounters(store)).not.toBe(before), { timeout: 20_000 });
   });
 
   test.each(changes)('detects and locates %s', async (_, sql, at) => {

@@ -120,7 +120,7 @@ export async function* verifySignatures(store: Queries, to: number, count: numbe
  * Returns a value that changes when audit rows are updated or deleted, or a table is replaced. It is only a hint to
  * verify sooner: a user who can tamper can also evade the statistics. Postgres updates them some seconds late.
  */
-export async function touched(store: Queries): Promise<string> {
+export async function modificationCounters(store: Queries): Promise<string> {
   const [row] = await store.query<{ counts: string | null }>(
     `SELECT string_agg(concat_ws(' ', relid, n_tup_upd, n_tup_del), ',' ORDER BY relid) AS counts
      FROM pg_stat_user_tables WHERE relname IN ('audit', 'audit_checkpoints')`,

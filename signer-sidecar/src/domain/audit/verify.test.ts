@@ -10,8 +10,8 @@ const publicKey = KEY.publicKey;
 /** Builds a log with two writers (one starts in format 1), three checkpoints and two entries after the last. */
 function sample(): TestLog {
   const log = new TestLog();
-  log.formerEntry('n1');
-  log.formerEntry('n1');
+  log.format1Entry('n1');
+  log.format1Entry('n1');
   for (const writer of ['n1', 'n2', 'n1']) log.entry(writer);
   log.checkpoint();
   for (const writer of ['n2', 'n2', 'n1', 'n0']) log.entry(writer);
@@ -24,7 +24,7 @@ function sample(): TestLog {
   return log;
 }
 
-const whats = (report: { faults: { what: string }[] }) => report.faults.map(({ what }) => what).join('; ');
+const faultMessages = (report: { faults: { what: string }[] }) => report.faults.map(({ what }) => what).join('; ');
 
 test('accepts an unmodified export, with or without a known checkpoint', async () => {
   const { lines, checkpoints } = sample();
@@ -101,7 +101,7 @@ test('reports the writer, sequence and kind of a fault', async () => {
     { ...where, sequence: 3, what: expect.stringMatching(/^missing .*: 2$/) },
   ]);
   const swapped = lines.with(index, lines[index + 1]!).with(index + 1, lines[index]!);
-  expect(whats(await verify(swapped))).toMatch(/^missing [^;]*: 2; doubled[^;]* 3$/);
+  expect(faultMessages(await verify(swapped))).toMatch(/^missing [^;]*: 2; doubled[^;]* 3$/);
 });
 
 test('detects a rewritten log with consistent hashes by its checkpoints', async () => {
@@ -114,7 +114,7 @@ test('detects a rewritten log with consistent hashes by its checkpoints', async 
   honest.entry('n1');
   honest.checkpoint();
   const own = await verifyAudit(forged.end(), { publicKey });
-  expect(whats(own)).toMatch(/^invalid signature: [^;]*public key$/);
+  expect(faultMessages(own)).toMatch(/^invalid signature: [^;]*public key$/);
   const mixed = await verifyAudit([...forged.lines.slice(0, 2), honest.lines[2]!], { publicKey });
   expect(mixed.faults).toEqual([
     {
@@ -129,7 +129,7 @@ test('detects a rewritten log with consistent hashes by its checkpoints', async 
     publicKey: [publicKey, forged.checkpoints[0]!.checkpoint.signedBy.publicKey],
     lastCheckpoint: honest.checkpoints[0],
   });
-  expect(whats(known)).toMatch(/^[^;]*differs[^;]*known[^;]*$/);
+  expect(faultMessages(known)).toMatch(/^[^;]*differs[^;]*known[^;]*$/);
 });
 
 test('detects truncation with the last known checkpoint and reports the missing entries', async () => {
@@ -151,13 +151,13 @@ test('rejects a high-s signature, a wrong key and a forged known checkpoint', as
   const s = (order - BigInt(`0x${signed.signature.slice(66, 130)}`)).toString(16).padStart(64, '0');
   const v = signed.signature.endsWith('1b') ? '1c' : '1b';
   const high = { ...signed, signature: signed.signature.slice(0, 66) + s + v };
-  expect(whats(await verifyAudit(lines.with(index, canonicalJson(high)), { publicKey }))).toContain(
+  expect(faultMessages(await verifyAudit(lines.with(index, canonicalJson(high)), { publicKey }))).toContain(
     'invalid signature',
   );
   const other = new SigningKey(`0x${'55'.repeat(32)}`).publicKey;
   expect((await verifyAudit(lines, { publicKey: other })).faultsTotal).toBe(3);
   expect((await verifyAudit(lines, { publicKey: [other, publicKey] })).ok).toBe(true);
-  expect(whats(await verifyAudit(lines, { publicKey, lastCheckpoint: high }))).toContain(
+  expect(faultMessages(await verifyAudit(lines, { publicKey, lastCheckpoint: high }))).toContain(
     'lastCheckpoint: invalid signature',
   );
   for (const none of ['0x02ab', `0x04${'ab'.repeat(64)}`]) {
@@ -166,10 +166,10 @@ test('rejects a high-s signature, a wrong key and a forged known checkpoint', as
 });
 
 test('rejects an empty export and an export without a checkpoint', async () => {
-  expect(whats(await verifyAudit([], { publicKey }))).toContain('no checkpoint');
+  expect(faultMessages(await verifyAudit([], { publicKey }))).toContain('no checkpoint');
   const log = new TestLog();
   log.entry('n1');
-  expect(whats(await verifyAudit(log.end(), { publicKey }))).toContain('no checkpoint');
+  expect(faultMessages(await verifyAudit(log.end(), { publicKey }))).toContain('no checkpoint');
 });
 
 test('canonical JSON does not depend on key order', () => {

@@ -14,14 +14,14 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
-import { companionConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
 import { bytes } from '@quorum-operator/common/formats/backup/archive.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { pino } from 'pino';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { databaseFile } from '../../server/companion/database-file.ts';
-import { type Companion, startCompanion } from '../../server/companion/server.ts';
+import { startTesseraSidecar, type TesseraSidecar } from '../../server/companion/server.ts';
 import { backupFiles } from './sources.ts';
 
 /** Path of H2's jar. Java must be installed too. */
@@ -31,12 +31,12 @@ const file = (name: string) => join(folder, name);
 const data = file('data');
 const h2 = join(data, 'tessera.mv.db');
 const MEBIBYTE = 1024 * 1024;
-let companion: Companion;
+let tesseraSidecar: TesseraSidecar;
 
 /** Writes the certificate files for one role of the organization. */
-async function certified(authority: Awaited<ReturnType<typeof createAuthority>>, role: string) {
+async function writeCertificate(ca: Awaited<ReturnType<typeof createCa>>, role: string) {
   const { certificatePem, keyPem } = await issueCertificate({
-    authority,
+    ca,
     now: new Date(),
     days: 1,
     commonName: role,
@@ -46,7 +46,7 @@ async function certified(authority: Awaited<ReturnType<typeof createAuthority>>,
   });
   writeFileSync(file(`${role}.crt`), certificatePem);
   writeFileSync(file(`${role}.key`), keyPem);
-  writeFileSync(file('ca.crt'), authority.certificatePem);
+  writeFileSync(file('ca.crt'), ca.certificatePem);
 }
 const pem = (role: string) => ({
   ca: readFileSync(file('ca.crt')),
@@ -61,36 +61,36 @@ const tls = (role: string) => ({
 
 beforeAll(async () => {
   mkdirSync(data);
-  const authority = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
-  for (const role of ['tessera', 'backup', 'node']) await certified(authority, role);
-  const operator = await createAuthority({ commonName: 'operator', now: new Date(), days: 1 });
+  const ca = await createCa({ commonName: 'alpha', now: new Date(), days: 1 });
+  for (const role of ['tessera', 'backup', 'node']) await writeCertificate(ca, role);
+  const operator = await createCa({ commonName: 'operator', now: new Date(), days: 1 });
   writeFileSync(file('operator-ca.crt'), operator.certificatePem);
   const { caFile, ...own } = tls('tessera');
-  const config = companionConfigSchema.parse({
+  const config = tesseraSidecarConfigSchema.parse({
     node: { name: 'box', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
     listen: { ops: { host: '127.0.0.1', port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
     tls: { ...own, organizationCaFile: caFile, operatorCaFile: file('operator-ca.crt') },
     databaseDirectory: data,
   });
-  companion = await startCompanion(config, pino({ level: 'silent' }));
+  tesseraSidecar = await startTesseraSidecar(config, pino({ level: 'silent' }));
 });
 afterAll(async () => {
-  await companion?.stop();
+  await tesseraSidecar?.stop();
   rmSync(folder, { recursive: true });
 });
 
-const manager = () => ({
+const tessera = () => ({
   name: 'box',
-  url: `https://127.0.0.1:${companion.opsPort}`,
+  url: `https://127.0.0.1:${tesseraSidecar.opsPort}`,
   serverName: 'localhost',
   tls: tls('backup'),
 });
 
-async function taken() {
+async function backUpDatabase() {
   writeFileSync(file('resources.json'), '{}');
   const config = { objects: [], signers: [], databases: [], resourcesFile: file('resources.json') };
   const found = [];
-  for await (const one of backupFiles({ ...config, embedded: [manager()] } as unknown as BackupConfig))
+  for await (const one of backupFiles({ ...config, embedded: [tessera()] } as unknown as BackupConfig))
     found.push({ path: one.path, content: one.content, body: await bytes(one.body) });
   return found.find(({ content }) => content === 'TesseraDatabase')!;
 }
@@ -104,7 +104,7 @@ describe('an embedded database', () => {
         appendFileSync(h2, block);
       }
     })();
-    const { path, body } = await taken();
+    const { path, body } = await backUpDatabase();
     await writes;
     expect(path).toBe('databases/tessera-box/tessera.mv.db');
     expect(body.length).toBe(20 * MEBIBYTE);
@@ -125,17 +125,17 @@ describe('an embedded database', () => {
         ];
         return ['-cp', h2Jar!, 'org.h2.tools.Shell', ...login];
       };
-      const manager = spawn('java', shell(data), { stdio: ['pipe', 'ignore', 'ignore'] });
+      const tessera = spawn('java', shell(data), { stdio: ['pipe', 'ignore', 'ignore'] });
       try {
-        manager.stdin.write('CREATE TABLE payloads (id INT PRIMARY KEY, body VARCHAR);\n');
+        tessera.stdin.write('CREATE TABLE payloads (id INT PRIMARY KEY, body VARCHAR);\n');
         let rows = 0;
         const coming = setInterval(() => {
-          manager.stdin.write(`INSERT INTO payloads VALUES (${rows}, '${randomBytes(2_000).toString('hex')}');\n`);
+          tessera.stdin.write(`INSERT INTO payloads VALUES (${rows}, '${randomBytes(2_000).toString('hex')}');\n`);
           rows += 1;
         }, 200);
         await new Promise((resolve) => setTimeout(resolve, 6_000));
         const before = rows;
-        const { body } = await taken();
+        const { body } = await backUpDatabase();
         clearInterval(coming);
         expect(body.subarray(0, 4).toString()).toBe('H:2,');
         const restored = file('restored');
@@ -148,7 +148,7 @@ describe('an embedded database', () => {
         // H2 may not have flushed the rows of its last second.
         expect(found).toBeGreaterThan(before - 10);
       } finally {
-        manager.kill('SIGKILL');
+        tessera.kill('SIGKILL');
         rmSync(h2, { force: true });
       }
     },
@@ -174,15 +174,15 @@ describe('an embedded database', () => {
   });
 
   it('is served only to the backup role, which gets no other endpoint', async () => {
-    const ask = async (role: string, path: string) => {
+    const statusFor = async (role: string, path: string) => {
       const agent = new Agent({ connect: { ...pem(role), servername: 'localhost' } });
-      const { statusCode, body } = await request(`${manager().url}${path}`, { dispatcher: agent });
+      const { statusCode, body } = await request(`${tessera().url}${path}`, { dispatcher: agent });
       await body.dump();
       await agent.destroy();
       return statusCode;
     };
-    expect(await ask('backup', '/backup/database')).toBe(200);
-    expect(await ask('backup', '/status')).toBe(403);
-    expect(await ask('node', '/backup/database')).toBe(403);
+    expect(await statusFor('backup', '/backup/database')).toBe(200);
+    expect(await statusFor('backup', '/status')).toBe(403);
+    expect(await statusFor('node', '/backup/database')).toBe(403);
   });
 });

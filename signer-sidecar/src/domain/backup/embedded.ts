@@ -15,9 +15,9 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { bytes, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
-import { BackupError, noRoom } from '@quorum-operator/common/formats/backup/failure.ts';
+import { BackupError, outOfMemory } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
-import { trialFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
+import { restoreTestFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
 import { linesOf } from './lines.ts';
 
 /** H2's output: the whole database as SQL. */
@@ -26,8 +26,8 @@ const ROWS = 'rows.sql.gz';
 const REFUSED = /org\.h2\.jdbc\.Jdbc\w*Exception: .*/;
 const DISK_FULL = /No space left on device/;
 
-const damaged = (manager: string, why: string) =>
-  new BackupError('RestoreFailed', `the embedded database of ${manager} cannot be restored: ${why}`);
+const damaged = (tessera: string, why: string) =>
+  new BackupError('RestoreFailed', `the embedded database of ${tessera} cannot be restored: ${why}`);
 
 /**
  * Unpacks the databases of these Tesseras from the stored archive, each into a folder with its name.
@@ -36,7 +36,7 @@ const damaged = (manager: string, why: string) =>
  */
 export async function unpackDatabases(
   archive: AsyncIterable<Uint8Array>,
-  managers: readonly string[],
+  tesseras: readonly string[],
   identities: readonly string[],
   directory: string,
   expected?: Manifest['archive'],
@@ -47,30 +47,30 @@ export async function unpackDatabases(
     archive,
     identities,
     async ({ path, body }) => {
-      const [, of] = /^objects\/Secret-(.+)-database\.json$/.exec(path) ?? [];
-      if (of !== undefined && managers.includes(of)) {
+      const [, owner] = /^objects\/Secret-(.+)-database\.json$/.exec(path) ?? [];
+      if (owner !== undefined && tesseras.includes(owner)) {
         const { data } = JSON.parse((await bytes(body)).toString('utf8')) as { data?: { password?: string } };
-        passwords.set(of, Buffer.from(data?.password ?? '', 'base64').toString('utf8'));
+        passwords.set(owner, Buffer.from(data?.password ?? '', 'base64').toString('utf8'));
       }
-      const [, manager, file] = /^databases\/tessera-([^/]+)\/([\w.]+)$/.exec(path) ?? [];
-      if (manager === undefined || !managers.includes(manager)) return;
-      mkdirSync(join(directory, manager), { recursive: true });
-      await pipeline(body, createWriteStream(join(directory, manager, file!))).catch((error: NodeJS.ErrnoException) => {
-        throw error.code === 'ENOSPC' ? noRoom(path) : error;
+      const [, tessera, file] = /^databases\/tessera-([^/]+)\/([\w.]+)$/.exec(path) ?? [];
+      if (tessera === undefined || !tesseras.includes(tessera)) return;
+      mkdirSync(join(directory, tessera), { recursive: true });
+      await pipeline(body, createWriteStream(join(directory, tessera, file!))).catch((error: NodeJS.ErrnoException) => {
+        throw error.code === 'ENOSPC' ? outOfMemory(path) : error;
       });
-      unpacked.add(manager);
+      unpacked.add(tessera);
     },
     expected,
   ).catch((error: Error) => {
     if (error instanceof BackupError) throw error;
     throw new BackupError('RestoreFailed', `the backup cannot be restored: ${error.message}`, { cause: error });
   });
-  for (const manager of managers) {
-    const password = passwords.get(manager);
-    if (!unpacked.has(manager)) throw damaged(manager, 'it is missing from the archive');
-    if (!password) throw damaged(manager, `its password Secret ${manager}-database is missing from the archive`);
-    const folder = join(directory, manager);
-    writeFileSync(join(folder, trialFiles.arguments), readerArguments(folder, password), { mode: 0o600 });
+  for (const tessera of tesseras) {
+    const password = passwords.get(tessera);
+    if (!unpacked.has(tessera)) throw damaged(tessera, 'it is missing from the archive');
+    if (!password) throw damaged(tessera, `its password Secret ${tessera}-database is missing from the archive`);
+    const folder = join(directory, tessera);
+    writeFileSync(join(folder, restoreTestFiles.arguments), readerArguments(folder, password), { mode: 0o600 });
   }
 }
 
@@ -88,21 +88,21 @@ function readerArguments(folder: string, password: string): string {
  * @returns the number of rows read
  * @throws BackupError RestoreFailed with H2's message, or BackupFailed if H2 could not run
  */
-export async function judgeDatabase(directory: string, manager: string): Promise<number> {
-  const folder = join(directory, manager);
+export async function evaluateDatabase(directory: string, tessera: string): Promise<number> {
+  const folder = join(directory, tessera);
   const read = (name: string) =>
     existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8').trim() : '';
   try {
-    const log = read(trialFiles.log);
-    if (DISK_FULL.test(log)) throw noRoom(`the embedded database of ${manager}`);
+    const log = read(restoreTestFiles.log);
+    if (DISK_FULL.test(log)) throw outOfMemory(`the embedded database of ${tessera}`);
     const [refused] = REFUSED.exec(log) ?? [];
-    if (refused) throw damaged(manager, refused.slice(0, 600));
-    if (read(trialFiles.exit) !== '0')
+    if (refused) throw damaged(tessera, refused.slice(0, 600));
+    if (read(restoreTestFiles.exit) !== '0')
       throw new BackupError(
         'BackupFailed',
-        `the restore test of the embedded database of ${manager} could not run. The Tessera image must contain Java and H2. Output: ${log.slice(-600) || 'none'}`,
+        `the restore test of the embedded database of ${tessera} could not run. The Tessera image must contain Java and H2. Output: ${log.slice(-600) || 'none'}`,
       );
-    return await countRows(manager, join(folder, ROWS));
+    return await countRows(tessera, join(folder, ROWS));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -112,18 +112,18 @@ export async function judgeDatabase(directory: string, manager: string): Promise
  * Counts the exported rows and compares them with each table's reported count. Tessera creates its tables at its first
  * start, so a database without tables is damaged.
  */
-async function countRows(manager: string, file: string): Promise<number> {
-  let [tables, told, rows] = [0, 0, 0];
+async function countRows(tessera: string, file: string): Promise<number> {
+  let [tables, reported, rows] = [0, 0, 0];
   for await (const line of linesOf(createReadStream(file).pipe(createGunzip()))) {
     const [, count] = /^-- (\d+) \+\/- SELECT COUNT\(\*\) FROM /.exec(line) ?? [];
     if (count !== undefined) {
       tables += 1;
-      told += Number(count);
+      reported += Number(count);
     }
     // The script keeps large values in a helper table.
     if (line.startsWith('INSERT INTO ') && !line.startsWith('INSERT INTO SYSTEM_LOB_STREAM')) rows += 1;
   }
-  if (tables === 0) throw damaged(manager, 'it contains no tables');
-  if (rows !== told) throw damaged(manager, `its tables report ${told} rows, but ${rows} can be read`);
+  if (tables === 0) throw damaged(tessera, 'it contains no tables');
+  if (rows !== reported) throw damaged(tessera, `its tables report ${reported} rows, but ${rows} can be read`);
   return rows;
 }

@@ -2,7 +2,7 @@ import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import { publicKeyOf, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
 import { computeAddress, SigningKey } from 'ethers';
 import { beforeAll, expect, it } from 'vitest';
@@ -53,7 +53,7 @@ const config: Pick<BackupConfig, 'objects' | 'expected'> = {
 let good: Record<string, StoredData>;
 
 beforeAll(async () => {
-  const { certificatePem, keyPem } = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
+  const { certificatePem, keyPem } = await createCa({ commonName: 'alpha', now: new Date(), days: 1 });
   good = {
     'Secret-member-nodekey': secret({ nodekey: NODE_KEY }),
     'Secret-organization-ca': secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }),
@@ -117,8 +117,8 @@ it.each<[string, string, StoredData | undefined, RegExp]>([
     new RegExp(`Secret token .*${ACCOUNT}`),
   ],
   ['a token without files', 'Secret-token', await token([]), /Secret token .*empty token/],
-])('fails and names the object for %s', async (_, name, data, words) => {
-  await expect(check({ [name]: data })).rejects.toThrow(words);
+])('fails and names the object for %s', async (_, name, data, expectedMessage) => {
+  await expect(check({ [name]: data })).rejects.toThrow(expectedMessage);
 });
 
 it('keeps private keys out of error messages', async () => {

@@ -28,7 +28,7 @@ export async function checkObjects(
     const data = stored.get(`objects/${kind}-${metadata.name}.json`);
     if (!data) throw new Error(`${what} is missing from the archive`);
     if (Object.keys(data).length === 0) throw new Error(`${what} is empty`);
-    if (content === 'Authority') checkAuthority(what, data);
+    if (content === 'Authority') checkCa(what, data);
   }
   const secret = (name: string) => stored.get(`objects/Secret-${name}.json`) ?? {};
   for (const key of expected.nodeKeys) checkNodeKey(key, secret(key.secret));
@@ -85,7 +85,7 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
 }
 
 /** Checks that the CA's private key matches its certificate. */
-function checkAuthority(what: string, data: StoredData): void {
+function checkCa(what: string, data: StoredData): void {
   let fits = false;
   try {
     fits = new X509Certificate(text(data, 'tls.crt')).checkPrivateKey(createPrivateKey(text(data, 'tls.key')));

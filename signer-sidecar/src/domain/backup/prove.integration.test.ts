@@ -13,7 +13,7 @@ import { KEY as CHECKPOINT_KEY, TestLog } from '../../../test/audit/audit-fixtur
 import { migrate } from '../../adapters/store/migrate.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { dumpDatabase } from './dump.ts';
-import { prove } from './prove.ts';
+import { testRestore } from './prove.ts';
 
 const NODE_KEY = '42'.repeat(32);
 const ADDRESS = computeAddress(`0x${NODE_KEY}`);
@@ -81,7 +81,7 @@ beforeAll(async () => {
 }, 180_000);
 
 /** Runs a restore test. `changes` overrides files of the archive, and `undefined` omits one. */
-async function trial(
+async function runRestoreTest(
   changes: Record<string, string | undefined> = {},
   of: Partial<Manifest['archive']> = {},
   expected = config,
@@ -101,7 +101,7 @@ async function trial(
   const archive = await bytes(writeArchive(files(), [await identityToRecipient(identity)], new Date()));
   const sha256 = createHash('sha256').update(archive).digest('hex');
   const manifest = { name: 'b', archive: { file: ARCHIVE_FILE, size: archive.length, sha256, ...of } } as Manifest;
-  return prove(
+  return testRestore(
     (async function* () {
       yield archive;
     })(),
@@ -113,7 +113,7 @@ async function trial(
 
 describe('the restore test', () => {
   it('verifies the keys, database and audit log', async () => {
-    expect((await trial()).map(({ path }) => path)).toHaveLength(4);
+    expect((await runRestoreTest()).map(({ path }) => path)).toHaveLength(4);
     expect(readdirSync(config.scratchDirectory)).toEqual([]);
   }, 180_000);
 
@@ -141,17 +141,17 @@ describe('the restore test', () => {
     ['a missing audit log', () => ({ 'audit/s.ndjson.000000': undefined }), 'audit/s.ndjson is missing'],
   ])(
     'fails and names the problem for %s',
-    async (_, changes, words) => {
-      const withDatabase = words === 'truncated';
+    async (_, changes, expectedMessage) => {
+      const withDatabase = expectedMessage === 'truncated';
       const signers = config.signers.map((signer) => ({
         ...signer,
-        database: withDatabase || words.startsWith('databases'),
+        database: withDatabase || expectedMessage.startsWith('databases'),
       }));
       const without = { 'databases/signer-s.ndjson.000000': undefined, 'databases/signer-s.ndjson.000001': undefined };
       const changed = { ...(withDatabase ? {} : without), ...changes() };
-      await expect(trial(changed, {}, { ...config, signers })).rejects.toMatchObject({
+      await expect(runRestoreTest(changed, {}, { ...config, signers })).rejects.toMatchObject({
         reason: 'RestoreFailed',
-        message: expect.stringContaining(words),
+        message: expect.stringContaining(expectedMessage),
       });
     },
     180_000,
@@ -164,11 +164,11 @@ describe('the restore test', () => {
       ...Object.fromEntries(files.map((file) => [file, undefined])),
       'audit/signer-s.ndjson.000000': audit,
     };
-    expect(await trial(changes, {}, { ...config, signers })).toHaveLength(2);
+    expect(await runRestoreTest(changes, {}, { ...config, signers })).toHaveLength(2);
   }, 180_000);
 
   it('fails when the archive does not match its manifest', async () => {
-    await expect(trial({}, { sha256: 'a'.repeat(64) })).rejects.toThrow(/damaged: .*SHA-256/);
+    await expect(runRestoreTest({}, { sha256: 'a'.repeat(64) })).rejects.toThrow(/damaged: .*SHA-256/);
   }, 180_000);
 
   it('reports a lack of space without calling the backup damaged', async ({ skip }) => {
@@ -193,7 +193,7 @@ describe('the restore test', () => {
       const without = { 'databases/signer-s.ndjson.000000': undefined, 'databases/signer-s.ndjson.000001': undefined };
       const signers = config.signers.map((signer) => ({ ...signer, database: false }));
       const small = { ...config, signers, scratchDirectory };
-      const tried = trial({ ...without, 'databases/tessera-t.ndjson.000000': dump }, {}, small);
+      const tried = runRestoreTest({ ...without, 'databases/tessera-t.ndjson.000000': dump }, {}, small);
       await expect(tried).rejects.toMatchObject({
         reason: 'BackupFailed',
         message: expect.stringContaining('spec.resources.limits.memory'),

@@ -6,7 +6,7 @@ import { PGlite } from '@electric-sql/pglite';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import { type AuditReport, AuditVerifier, verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { bytes, type IndexEntry, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
-import { BackupError, noRoom } from '@quorum-operator/common/formats/backup/failure.ts';
+import { BackupError, outOfMemory } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
 import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
 import { migrate } from '../../adapters/store/migrate.ts';
@@ -23,16 +23,16 @@ type Expected = Pick<BackupConfig, 'expected' | 'objects' | 'signers' | 'databas
  * @returns the archive's index
  * @throws BackupError RestoreFailed naming what could not be restored, or BackupFailed if the test could not run
  */
-export async function prove(
+export async function testRestore(
   archive: AsyncIterable<Uint8Array>,
   manifest: Manifest,
   identity: string,
   config: Expected,
 ): Promise<IndexEntry[]> {
-  const trials = new Trials(config);
+  const restoreTest = new RestoreTest(config);
   try {
-    const index = await readArchive(archive, [identity], (file) => trials.take(file), manifest.archive);
-    await trials.end();
+    const index = await readArchive(archive, [identity], (file) => restoreTest.take(file), manifest.archive);
+    await restoreTest.end();
     return index;
   } catch (error) {
     if (error instanceof BackupError) throw error;
@@ -40,7 +40,7 @@ export async function prove(
       cause: error,
     });
   } finally {
-    await trials.close();
+    await restoreTest.close();
   }
 }
 
@@ -49,7 +49,7 @@ interface Loading {
   readonly done: Promise<void>;
 }
 
-class Trials {
+class RestoreTest {
   readonly #config: Expected;
   /** By path. */
   readonly #objects = new Map<string, StoredData>();
@@ -84,7 +84,7 @@ class Trials {
     const signer = /^(?:databases\/signer-|audit\/)(.+)\.ndjson$/.exec(stream)?.[1];
     const publicKeys = this.#config.signers.find(({ name }) => name === signer)?.publicKeys ?? [];
     const work = stream.startsWith('audit/')
-      ? audited(lines, publicKeys, stream)
+      ? verifyAuditLog(lines, publicKeys, stream)
       : this.#load(lines, publicKeys, stream);
     const done = work.finally(() => input.resume());
     done.catch(() => undefined);
@@ -96,10 +96,10 @@ class Trials {
   async end(): Promise<void> {
     await checkObjects(this.#objects, this.#config);
     for (const { name, database, audit } of this.#config.signers) {
-      if (database) this.#assertThere(`databases/signer-${name}.ndjson`);
-      if (audit) this.#assertThere(`audit/${name}.ndjson`);
+      if (database) this.#assertPresent(`databases/signer-${name}.ndjson`);
+      if (audit) this.#assertPresent(`audit/${name}.ndjson`);
     }
-    for (const { name } of this.#config.databases) this.#assertThere(`databases/tessera-${name}.ndjson`);
+    for (const { name } of this.#config.databases) this.#assertPresent(`databases/tessera-${name}.ndjson`);
     await this.#finish();
   }
 
@@ -111,10 +111,10 @@ class Trials {
   }
 
   #load(lines: AsyncIterable<string>, publicKeys: readonly string[], stream: string): Promise<void> {
-    return loaded(lines, publicKeys, stream, join(this.#config.scratchDirectory, basename(stream)));
+    return verifyDump(lines, publicKeys, stream, join(this.#config.scratchDirectory, basename(stream)));
   }
 
-  #assertThere(stream: string): void {
+  #assertPresent(stream: string): void {
     if (!this.#streams.has(stream)) throw new Error(`${stream} is missing from the archive`);
   }
 
@@ -129,7 +129,7 @@ const SETTINGS = ['wal_level = minimal', 'max_wal_senders = 0'];
 const DISK_FULL = '53100';
 
 /** Loads a dump into a temporary database. For a signer, also verifies the audit log in it. */
-async function loaded(
+async function verifyDump(
   lines: AsyncIterable<string>,
   publicKeys: readonly string[],
   what: string,
@@ -146,10 +146,10 @@ async function loaded(
       if (header.kind !== 'signer') return;
       const verifier = new AuditVerifier({ publicKey: publicKeys });
       await exportAudit(queries, (line) => verifier.line(line.trimEnd()), { tail: true });
-      judge(verifier.end(), `the audit log in ${what}`);
+      assertAuditValid(verifier.end(), `the audit log in ${what}`);
     });
   } catch (error) {
-    if ((error as { code?: string }).code === DISK_FULL) throw noRoom(what);
+    if ((error as { code?: string }).code === DISK_FULL) throw outOfMemory(what);
     throw new Error(`${what}: ${(error as Error).message}`, { cause: error });
   } finally {
     await database.close();
@@ -157,11 +157,15 @@ async function loaded(
   }
 }
 
-async function audited(lines: AsyncIterable<string>, publicKeys: readonly string[], what: string): Promise<void> {
-  judge(await verifyAudit(lines, { publicKey: publicKeys }), what);
+async function verifyAuditLog(
+  lines: AsyncIterable<string>,
+  publicKeys: readonly string[],
+  what: string,
+): Promise<void> {
+  assertAuditValid(await verifyAudit(lines, { publicKey: publicKeys }), what);
 }
 
-function judge(report: AuditReport, what: string): void {
+function assertAuditValid(report: AuditReport, what: string): void {
   // Accept a log with an intact hash chain that has no checkpoint yet.
   const [fault] = report.faults;
   const unsigned =

@@ -9,11 +9,11 @@ import type { BackupConfig } from '@quorum-operator/common/contracts/backup-conf
 import { list } from '@quorum-operator/common/formats/backup/destination.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runBackup } from '../../programs/backup.ts';
-import { lookAt } from '../../programs/backup-look.ts';
+import { inspectDestination } from '../../programs/backup-look.ts';
 
 type Action = 'GET' | 'PUT' | 'DELETE' | 'LIST';
 
@@ -32,7 +32,7 @@ const keptOf = (outcome: Outcome) => (outcome.ok ? outcome.kept.map(({ name }) =
  * A stand-in that responds as Amazon S3 does: a missing key is 403 for a user who may not list, and a locked bucket
  * requires Content-MD5.
  */
-function answer(method: string, url: URL, md5: unknown, body: Buffer): [number, string | Buffer] {
+function respond(method: string, url: URL, md5: unknown, body: Buffer): [number, string | Buffer] {
   const key = url.pathname.replace('/backups/nightly/', '');
   const action = url.searchParams.has('list-type') ? 'LIST' : method === 'HEAD' ? 'GET' : (method as Action);
   const error = (code: string) => `<Error><Code>${code}</Code></Error>`;
@@ -55,19 +55,19 @@ beforeEach(async () => {
   [objects, denies, objectLock] = [new Map(), () => false, false];
   folder = mkdtempSync(join(tmpdir(), 'quorum-restricted-bucket-'));
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'storage', now, days: 1 });
+  const ca = await createCa({ commonName: 'storage', now, days: 1 });
   const names = { commonName: 'localhost', dnsNames: ['localhost'] };
-  const { certificatePem, keyPem } = await issueCertificate({ authority, now, days: 1, ...names, usages: ['server'] });
+  const { certificatePem, keyPem } = await issueCertificate({ ca, now, days: 1, ...names, usages: ['server'] });
   server = createServer({ cert: certificatePem, key: keyPem }, async (request, response) => {
     const url = new URL(request.url!, 'https://localhost');
-    const [status, body] = answer(request.method!, url, request.headers['content-md5'], await buffer(request));
+    const [status, body] = respond(request.method!, url, request.headers['content-md5'], await buffer(request));
     response.writeHead(status, { 'content-length': body.length }).end(body);
   });
   await new Promise<void>((resolve) => server.listen(0, 'localhost', resolve));
   const files = {
     accessKeyId: 'tester',
     secretAccessKey: 'of-this-test-only',
-    ca: authority.certificatePem,
+    ca: ca.certificatePem,
     resources: '{}',
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -172,12 +172,12 @@ it('without permission to list, the backups known to the operator are checked by
   });
   expect(keptOf(outcome)).toEqual([3, 2].map(nameOf));
 
-  const look = () => lookAt(openDestination(config.destination), keptOf(outcome));
-  expect(await look()).toMatchObject({ newest: { name: nameOf(3), verified: true }, damaged: [] });
+  const inspect = () => inspectDestination(openDestination(config.destination), keptOf(outcome));
+  expect(await inspect()).toMatchObject({ newest: { name: nameOf(3), verified: true }, damaged: [] });
   objects.delete(`${nameOf(3)}/backup.tar.gz.age`);
-  expect(await look()).toMatchObject({ newest: { name: nameOf(2) }, damaged: [nameOf(3)] });
+  expect(await inspect()).toMatchObject({ newest: { name: nameOf(2) }, damaged: [nameOf(3)] });
   denies = () => true;
-  await expect(look()).rejects.toThrow('AccessDenied');
+  await expect(inspect()).rejects.toThrow('AccessDenied');
 });
 
 it('with permission to write only, a backup succeeds unless it needs a restore test', async () => {
@@ -212,7 +212,7 @@ it('a backup dated in the future by a fast clock is not treated as the newest', 
   await backup(2, { retention: { count: 2 } });
   const destination = openDestination(config.destination);
   expect((await list(destination)).map(({ name }) => name)).toEqual([2, 1].map(nameOf));
-  expect(await lookAt(destination, [nameOf(2)])).toMatchObject({ newest: { name: nameOf(2) } });
+  expect(await inspectDestination(destination, [nameOf(2)])).toMatchObject({ newest: { name: nameOf(2) } });
   await backup(3);
   expect(folders()).toEqual([nameOf(3)]);
 });

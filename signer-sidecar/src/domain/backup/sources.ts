@@ -27,13 +27,21 @@ export async function* backupFiles(config: BackupConfig): AsyncGenerator<Archive
   yield { path: 'resources.json', content: 'Resources', size: resources.length, body: [resources] };
   for (const signer of config.signers) {
     if (signer.database)
-      yield* pieces(`databases/signer-${signer.name}.ndjson`, 'SignerDatabase', doorText(signer, '/backup/database'));
+      yield* pieces(
+        `databases/signer-${signer.name}.ndjson`,
+        'SignerDatabase',
+        streamFromGateway(signer, '/backup/database'),
+      );
     if (signer.audit)
-      yield* pieces(`audit/${signer.name}.ndjson`, 'AuditLog', doorText(signer, '/audit?limit=1000&tail=true'));
+      yield* pieces(
+        `audit/${signer.name}.ndjson`,
+        'AuditLog',
+        streamFromGateway(signer, '/audit?limit=1000&tail=true'),
+      );
   }
   for (const database of config.databases)
     yield* pieces(`databases/tessera-${database.name}.ndjson`, 'TesseraDatabase', databaseText(database));
-  for (const manager of config.embedded) yield await databaseFile(manager);
+  for (const tessera of config.embedded) yield await databaseFile(tessera);
   if (config.logsDirectory !== undefined) yield* logs(config.logsDirectory, '');
 }
 
@@ -99,7 +107,7 @@ function agentOf({ serverName, tls }: Pick<EmbeddedSource, 'serverName' | 'tls'>
 }
 
 /** Waits until a gateway of each signer responds, with any status. A timeout is left for the next request to report. */
-export async function doorsAnswer(signers: readonly SignerSource[], withinMs: number): Promise<void> {
+export async function waitForGateways(signers: readonly SignerSource[], withinMs: number): Promise<void> {
   const until = performance.now() + withinMs;
   for (const signer of signers) {
     const agent = agentOf(signer);
@@ -118,7 +126,7 @@ export async function doorsAnswer(signers: readonly SignerSource[], withinMs: nu
   }
 }
 
-async function* doorText(signer: SignerSource, path: string): AsyncGenerator<Uint8Array> {
+async function* streamFromGateway(signer: SignerSource, path: string): AsyncGenerator<Uint8Array> {
   const { name, url } = signer;
   const agent = agentOf(signer);
   const what = `${path.startsWith('/audit') ? 'the audit log' : 'the database'} of signer ${name}`;
@@ -141,9 +149,9 @@ async function* doorText(signer: SignerSource, path: string): AsyncGenerator<Uin
  * Downloads the embedded database. Retries while the file is being written, because the Tessera sidecar then aborts the
  * response.
  */
-async function databaseFile(manager: EmbeddedSource, withinMs = EMBEDDED_MS): Promise<ArchiveFile> {
-  const { name, url } = manager;
-  const agent = agentOf(manager);
+async function databaseFile(tessera: EmbeddedSource, withinMs = EMBEDDED_MS): Promise<ArchiveFile> {
+  const { name, url } = tessera;
+  const agent = agentOf(tessera);
   const until = performance.now() + withinMs;
   try {
     for (;;) {

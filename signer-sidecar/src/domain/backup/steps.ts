@@ -8,7 +8,7 @@ import { ARCHIVE_FILE, writeArchive } from '@quorum-operator/common/formats/back
 import {
   CHAIN_FILE,
   copyChain,
-  judgeTrial,
+  evaluateRestoreTest,
   readCopy,
   unpackChain,
 } from '@quorum-operator/common/formats/backup/chain.ts';
@@ -16,18 +16,18 @@ import { type Destination, readManifest, store, storedOf } from '@quorum-operato
 import { AccessDeniedError, BackupError, type Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { judgeDatabase, unpackDatabases } from './embedded.ts';
-import { prove } from './prove.ts';
+import { evaluateDatabase, unpackDatabases } from './embedded.ts';
+import { testRestore } from './prove.ts';
 import { prune } from './prune.ts';
-import { backupFiles, doorsAnswer } from './sources.ts';
+import { backupFiles, waitForGateways } from './sources.ts';
 
 const IDENTITY = 'identity';
 
 /** Maximum number of backup names reported to the operator, which is what its status holds. */
-const MAX_TOLD = 30;
+const MAX_REPORTED = 30;
 
 /** Deadline for a node that was stopped for the copy to come back. */
-const DOORS_BACK_MS = 600_000;
+const GATEWAY_RETURN_MS = 600_000;
 
 export const steps: Readonly<
   Record<BackupStep, (config: BackupConfig, destination: Destination) => Promise<Outcome | undefined>>
@@ -55,11 +55,11 @@ export async function copy(config: BackupConfig): Promise<undefined> {
 
 export async function unpack(config: BackupConfig, destination: Destination): Promise<undefined> {
   const identity = readFileSync(join(config.proofDirectory, IDENTITY), 'utf8');
-  const managers = config.embedded.map(({ name }) => name);
-  if (managers.length > 0) {
+  const tesseras = config.embedded.map(({ name }) => name);
+  if (tesseras.length > 0) {
     const { archive: expected } = await readManifest(destination, config.name);
     const databases = await destination.read(`${config.name}/${ARCHIVE_FILE}`);
-    await unpackDatabases(databases, managers, [identity], config.scratchDirectory, expected);
+    await unpackDatabases(databases, tesseras, [identity], config.scratchDirectory, expected);
   }
   if (!config.chain) return undefined;
   const { chain } = await readManifest(destination, config.name);
@@ -72,7 +72,7 @@ export async function unpack(config: BackupConfig, destination: Destination): Pr
 export async function write(config: BackupConfig, destination: Destination): Promise<undefined> {
   const recipients = await recipientsOf(config);
   // The backup may need the gateway of the node that was stopped for the copy.
-  if (config.chain) await doorsAnswer(config.signers, DOORS_BACK_MS);
+  if (config.chain) await waitForGateways(config.signers, GATEWAY_RETURN_MS);
   mkdirSync(config.spoolDirectory, { recursive: true });
   const spool = join(config.spoolDirectory, ARCHIVE_FILE);
   const hash = createHash('sha256');
@@ -147,11 +147,11 @@ async function tryRestore(config: BackupConfig, destination: Destination): Promi
   if (config.restoreTest) {
     const identityFile = join(config.proofDirectory, IDENTITY);
     const identity = readFileSync(identityFile, 'utf8');
-    for (const { name } of config.embedded) await judgeDatabase(config.scratchDirectory, name);
+    for (const { name } of config.embedded) await evaluateDatabase(config.scratchDirectory, name);
     const archive = await destination.read(`${config.name}/${ARCHIVE_FILE}`);
-    await prove(archive, manifest, identity, config);
+    await testRestore(archive, manifest, identity, config);
     if (manifest.chain && config.chain) {
-      const shown = judgeTrial(config.chain.trialDirectory, manifest.chain);
+      const shown = evaluateRestoreTest(config.chain.trialDirectory, manifest.chain);
       contents = contents.map((content) => (content === 'ChainData' ? shown : content));
     }
     restoreTriedAt = new Date().toISOString();
@@ -193,7 +193,7 @@ function messageBytes({ embedded }: BackupConfig): number {
 /** Shortens the list of kept backups to fit, because the operator cannot parse a truncated message. */
 function fitted(outcome: Success, bytes: number): Success {
   const { kept } = outcome;
-  for (let count = Math.min(kept.length, MAX_TOLD); ; count -= 1) {
+  for (let count = Math.min(kept.length, MAX_REPORTED); ; count -= 1) {
     const shorter = count < kept.length ? { ...outcome, kept: kept.slice(0, count), keptCount: kept.length } : outcome;
     if (count <= 1 || Buffer.byteLength(JSON.stringify(shorter)) <= bytes) return shorter;
   }

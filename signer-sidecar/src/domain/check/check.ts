@@ -8,7 +8,7 @@ import {
   type TokenRole,
 } from '@quorum-operator/common/contracts/signer-check.ts';
 import { softHsmConfigFile, unpackSoftHsm, writeSoftHsmConfig } from '../../adapters/hsm/softhsm.ts';
-import { judgeLibraries, judgeSeparationWithoutKeys, loadAdvice, selectToken } from './judgements.ts';
+import { evaluateLibraries, evaluateSeparationWithoutKeys, loadAdvice, selectToken } from './judgements.ts';
 import { type CheckTimes, loadModule } from './load-step.ts';
 import { type Emit, stepsOf, type TokenName } from './probe-messages.ts';
 import { runProbeProcess, traceLibraries } from './probe-process.ts';
@@ -46,8 +46,8 @@ export async function checkModule(
       save(progress);
     },
   };
-  const seen = await checkLoading(run);
-  if (seen) await checkTokens(run, seen);
+  const tokens = await checkLoading(run);
+  if (tokens) await checkTokens(run, tokens);
   progress.complete = true;
   save(progress);
   return progress;
@@ -67,25 +67,25 @@ async function checkLoading({ config, environment, times, emit }: Run): Promise<
   const loaded = await loadModule(config.modulePath, environment, { ...times, daemonMs });
   if (loaded.kind === 'loaded') {
     report('load', 'pass', loaded.description);
-    report('libraries', ...judgeLibraries('', ''));
+    report('libraries', ...evaluateLibraries('', ''));
     return loaded.tokens;
   }
-  const libraries = judgeLibraries(traceLibraries(config.modulePath, environment), loaded.problem);
+  const libraries = evaluateLibraries(traceLibraries(config.modulePath, environment), loaded.problem);
   const advice = libraries[0] === 'fail' ? 'See step libraries.' : loadAdvice(loaded.problem, config.daemon);
   report('load', 'fail', loaded.problem, advice);
   report('libraries', ...libraries);
   return undefined;
 }
 
-async function checkTokens(run: Run, seen: readonly TokenName[]): Promise<void> {
+async function checkTokens(run: Run, tokens: readonly TokenName[]): Promise<void> {
   const { config, emit, progress } = run;
-  if (config.softhsm && seen.length === 0) {
+  if (config.softhsm && tokens.length === 0) {
     stepsOf(emit).report('token', 'skip', 'The token Job has not created the SoftHSM tokens yet.');
     return;
   }
   const [account, service] = TOKEN_ROLES.map((role) => {
-    const { token, judgement } = selectToken(seen, config[role], role, config.daemon);
-    stepsOf(emit, role).report('token', ...judgement);
+    const { token, evaluation } = selectToken(tokens, config[role], role, config.daemon);
+    stepsOf(emit, role).report('token', ...evaluation);
     return token;
   });
   const oneToken = account !== undefined && account === service;
@@ -98,7 +98,7 @@ async function checkTokens(run: Run, seen: readonly TokenName[]): Promise<void> 
     await checkToken(run, 'account', account);
   }
   if (account && service && config.account.keys.length === 0) {
-    stepsOf(emit).report('separation', ...judgeSeparationWithoutKeys(oneToken));
+    stepsOf(emit).report('separation', ...evaluateSeparationWithoutKeys(oneToken));
   }
 }
 

@@ -1,6 +1,6 @@
 import { type CheckProgress, checkProgressSchema } from '@quorum-operator/common/contracts/signer-check.ts';
 import { expect, it } from 'vitest';
-import { judgeAttributes, judgeLatency, judgeLibraries, loadAdvice, selectToken } from './judgements.ts';
+import { evaluateAttributes, evaluateLatency, evaluateLibraries, loadAdvice, selectToken } from './judgements.ts';
 import { terminationMessage } from './termination-message.ts';
 
 const key = {
@@ -23,7 +23,7 @@ it.each([
   [{ extractable: true, neverExtractable: false }, true, 'pass'],
   [{ extractable: true, sensitive: false }, true, 'fail'],
 ])('a key with %j and exportable %s gets the result %s', (changes, exportable, result) => {
-  expect(judgeAttributes({ ...key, ...changes }, exportable)[0]).toBe(result);
+  expect(evaluateAttributes({ ...key, ...changes }, exportable)[0]).toBe(result);
 });
 
 it.each([
@@ -32,7 +32,7 @@ it.each([
   [[6_000], 0, /^fail/],
   [[2], 16, /^warn.*allows 16 sessions/],
 ])('rates signing times of %j ms with a session limit of %i', (times, limit, expected) => {
-  expect(judgeLatency(times, limit, { sessions: 64, signTimeoutMs: 5_000 }).join()).toMatch(expected);
+  expect(evaluateLatency(times, limit, { sessions: 64, signTimeoutMs: 5_000 }).join()).toMatch(expected);
 });
 
 it.each([
@@ -41,7 +41,7 @@ it.each([
   ["libc.so.6: version `GLIBC_2.38' not found (required by m.so)", '', /^fail,.*GLIBC_2\.38/],
   ['\tlibc.musl-x86_64.so.1 => not found', '', /^fail,.* musl\b/],
 ])('evaluates the loader trace %j and the error %j', (trace, error, expected) => {
-  expect(judgeLibraries(trace, error).join()).toMatch(expected);
+  expect(evaluateLibraries(trace, error).join()).toMatch(expected);
 });
 
 it.each([
@@ -52,7 +52,7 @@ it.each([
   expect(loadAdvice(problem, daemon)).toMatch(expected);
 });
 
-const seen = [
+const tokens = [
   { label: 'hsm', serial: '' },
   { label: 'twin', serial: '1' },
   { label: 'twin', serial: '2' },
@@ -64,7 +64,7 @@ it.each([
   [{ label: 'twin' }, /^fail.*spec\.token\.service\.serial/],
   [{ label: 'other' }, /^fail.*reports "hsm" \(serial ""\), "twin"/],
 ])('evaluates the token selector %j', (wanted, expected) => {
-  expect(selectToken(seen, wanted, 'service', false).judgement.join()).toMatch(expected);
+  expect(selectToken(tokens, wanted, 'service', false).evaluation.join()).toMatch(expected);
 });
 
 it('a long report fits a termination message with all its findings', () => {

@@ -4,10 +4,10 @@ import type { CheckConfig, CheckFinding, TokenRole } from '@quorum-operator/comm
 import { SEPARATION_REMEDY } from '../token/separation.ts';
 import type { TokenName } from './probe-messages.ts';
 
-type Judgement = [result: CheckFinding['result'], message: string, advice?: string];
+type Evaluation = [result: CheckFinding['result'], message: string, advice?: string];
 
 /** @param exportable whether the key was generated with CKA_EXTRACTABLE */
-export function judgeAttributes(key: HsmKeyAttributes, exportable: boolean): Judgement {
+export function evaluateAttributes(key: HsmKeyAttributes, exportable: boolean): Evaluation {
   const wrong = Object.entries({
     'CKA_SENSITIVE is not true': !key.sensitive,
     'CKA_ALWAYS_SENSITIVE is not true': !key.alwaysSensitive,
@@ -38,11 +38,11 @@ export function judgeAttributes(key: HsmKeyAttributes, exportable: boolean): Jud
  * @param times milliseconds per signature; at least one
  * @param sessionLimit ulMaxRwSessionCount, where 0 means no limit
  */
-export function judgeLatency(
+export function evaluateLatency(
   times: readonly number[],
   sessionLimit: number,
   { sessions, signTimeoutMs }: Pick<CheckConfig, 'sessions' | 'signTimeoutMs'>,
-): Judgement {
+): Evaluation {
   const sorted = times.toSorted((a, b) => a - b);
   const [median, slowest] = [sorted[sorted.length >> 1]!, sorted.at(-1)!];
   const message = `Median ${median.toFixed(1)} ms, slowest ${slowest.toFixed(1)} ms, of ${times.length} signatures.`;
@@ -58,7 +58,7 @@ export function judgeLatency(
 }
 
 /** @param trace the dynamic loader's output for the module with LD_TRACE_LOADED_OBJECTS */
-export function judgeLibraries(trace: string, loadError: string): Judgement {
+export function evaluateLibraries(trace: string, loadError: string): Evaluation {
   const all = (pattern: RegExp, text: string): string[] => [...text.matchAll(pattern)].map((match) => match[1]!);
   const missing = new Set([
     ...all(/^\s*(\S+) => not found/gm, trace),
@@ -93,32 +93,32 @@ export function loadAdvice(problem: string, daemon: boolean): string {
 
 /** Finds the token that the spec selects, or explains why there is none. */
 export function selectToken(
-  seen: readonly TokenName[],
+  tokens: readonly TokenName[],
   wanted: Pick<CheckConfig['account'], 'label' | 'serial'>,
   role: TokenRole,
   daemon: boolean,
-): { token?: TokenName; judgement: Judgement } {
+): { token?: TokenName; evaluation: Evaluation } {
   const show = ({ label, serial }: TokenName): string => `"${label}" (serial "${serial}")`;
   const field = role === 'account' ? 'spec.token' : 'spec.token.service';
-  const found = seen.filter(({ label, serial }) => label === wanted.label && (wanted.serial ?? serial) === serial);
+  const found = tokens.filter(({ label, serial }) => label === wanted.label && (wanted.serial ?? serial) === serial);
   const [token] = found;
-  if (token && found.length === 1) return { token, judgement: ['pass', `Found ${show(token)}.`] };
+  if (token && found.length === 1) return { token, evaluation: ['pass', `Found ${show(token)}.`] };
   if (token)
-    return { judgement: ['fail', `Several tokens match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
-  if (seen.length === 0) return { judgement: ['fail', 'The module reports no tokens.', loadAdvice('', daemon)] };
+    return { evaluation: ['fail', `Several tokens match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
+  if (tokens.length === 0) return { evaluation: ['fail', 'The module reports no tokens.', loadAdvice('', daemon)] };
   const name = wanted.serial === undefined ? `"${wanted.label}"` : show({ ...wanted, serial: wanted.serial });
   const recreate = role === 'account' ? ' The label is immutable: create the HsmSigner again.' : '';
   return {
-    judgement: [
+    evaluation: [
       'fail',
-      `Token ${name} was not found. The module reports ${seen.map(show).join(', ')}.`,
+      `Token ${name} was not found. The module reports ${tokens.map(show).join(', ')}.`,
       `Correct ${field}.label and ${field}.serial.${recreate}`,
     ],
   };
 }
 
 /** Evaluates the separation of logins before any account key exists. */
-export function judgeSeparationWithoutKeys(oneToken: boolean): Judgement {
+export function evaluateSeparationWithoutKeys(oneToken: boolean): Evaluation {
   if (!oneToken) return ['pass', 'Accounts and the service key use different tokens.'];
   const message = 'Both PINs log in to the same token. The token Job tests their separation once keys exist.';
   return ['warn', message, SEPARATION_REMEDY];

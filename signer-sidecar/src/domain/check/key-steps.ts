@@ -8,7 +8,7 @@ import { findPrivateKey, generateKey, readKey } from '../../adapters/hsm/keys.ts
 import { findSealingKey, generateSealingKey, unwrap } from '../../adapters/hsm/sealing-key.ts';
 import { finishSignature } from '../../adapters/hsm/signature.ts';
 import { exposedKeys, SEPARATION_REMEDY } from '../token/separation.ts';
-import { judgeAttributes, judgeLatency } from './judgements.ts';
+import { evaluateAttributes, evaluateLatency } from './judgements.ts';
 import { messageOf, type Steps } from './probe-messages.ts';
 import { KeyStoredError, withTemporaryKeys } from './temporary-keys.ts';
 
@@ -65,10 +65,10 @@ async function checkNewKeys(
     return;
   }
   steps.report('mechanisms', 'pass', 'The token generates secp256k1 keys, and their signatures verify.');
-  steps.report('attributes', ...judgeAttributes(key.attributes, config.exportable));
+  steps.report('attributes', ...evaluateAttributes(key.attributes, config.exportable));
   // The service token is used by one session.
   const limit = role === 'account' ? slot.getToken().maxRwSessionCount : 0;
-  steps.report('latency', ...judgeLatency(times, Number(limit), config));
+  steps.report('latency', ...evaluateLatency(times, Number(limit), config));
   if (role === 'service') await checkSealing(temporary, config.exportable, steps);
 }
 

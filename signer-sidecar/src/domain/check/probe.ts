@@ -2,7 +2,7 @@
 import { writeSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
 import type { Module } from 'graphene-pk11';
-import { findSlot, openModule, tokensOf } from '../../adapters/hsm/module.ts';
+import { findSlot, listTokens, openModule } from '../../adapters/hsm/module.ts';
 import { checkKeys, checkSeparation } from './key-steps.ts';
 import { loginOnce } from './login-step.ts';
 import { type Emit, messageOf, type ProbeTask, stepsOf } from './probe-messages.ts';
@@ -33,7 +33,7 @@ export async function runProbe(): Promise<void> {
 }
 
 function describe(module: Module, emit: Emit): void {
-  const tokens = tokensOf(module).filter(({ initialized }) => initialized);
+  const tokens = listTokens(module).filter(({ initialized }) => initialized);
   const { manufacturerID, libraryDescription, libraryVersion } = module;
   const version = `${libraryVersion.major}.${libraryVersion.minor}`;
   stepsOf(emit).report('load', 'pass', `${manufacturerID}: ${libraryDescription} ${version}.`);

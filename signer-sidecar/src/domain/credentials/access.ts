@@ -11,7 +11,7 @@ import { identityKey } from '../../base/identity.ts';
 import type { Authorizer } from '../signing/nonces/authorizer.ts';
 import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
-import { stillGood } from './session-rows.ts';
+import { validGrants } from './session-rows.ts';
 
 /** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;
@@ -107,7 +107,7 @@ export class Access implements Authorizer {
   /** Shares one unlock among concurrent requests with the same proof. */
   #once(key: string, caller: Caller, access: AccessProof): Promise<Grant> {
     const waiting = this.#opening.get(key);
-    if (waiting !== undefined) return waiting.then((grant) => own(grant, caller));
+    if (waiting !== undefined) return waiting.then((grant) => requireOwner(grant, caller));
     const opening = this.#open(key, caller, access).finally(() => this.#opening.delete(key));
     this.#opening.set(key, opening);
     return opening;
@@ -142,7 +142,7 @@ export class Access implements Authorizer {
       const proof = await organization.sessionProof(caller.identity, secret);
       const { id, expiresAt } = proof.session;
       const credentials = await organization.credentials();
-      await organization.ask({ op: 'open', proof, credentials, hold: { id, until: expiresAt } });
+      await organization.requestHsm({ op: 'open', proof, credentials, hold: { id, until: expiresAt } });
       return proof.session;
     };
     const session = await attempt().catch((error) => {
@@ -165,15 +165,15 @@ export class Access implements Authorizer {
   async #byPassword(caller: Caller, password: string): Promise<Grant> {
     const organization = this.#organization;
     const { identity, rules } = caller;
-    const asker = { identity, rules, method: 'password', remoteAddress: caller.remoteAddress ?? 'unknown' };
-    return organization.withPassword(asker, password, async (proof) => {
+    const requester = { identity, rules, method: 'password', remoteAddress: caller.remoteAddress ?? 'unknown' };
+    return organization.withPassword(requester, password, async (proof) => {
       if (proof.kind !== 'password') throw sessionInvalid();
       const { user } = proof;
       const now = organization.now();
       const expiresAt = now + PASSWORD_GRANT_MS;
       const credentials = await organization.credentials();
       const hold = { id: `password/${user.id}`, until: now + PASSWORD_HOLD_MS };
-      const opened = await organization.ask({ op: 'open', proof, credentials, hold });
+      const opened = await organization.requestHsm({ op: 'open', proof, credentials, hold });
       const { salt } = await organization.settle(proof, credentials, opened);
       return {
         user: user.id,
@@ -204,7 +204,7 @@ export class Access implements Authorizer {
       const grants = [...this.#grants];
       const sessions = grants.flatMap(([, { session }]) => session ?? []);
       const users = grants.flatMap(([, { session, user }]) => (session === undefined ? [user] : []));
-      const good = await stillGood(store, { sessions, users: [...new Set(users)] }, at);
+      const good = await validGrants(store, { sessions, users: [...new Set(users)] }, at);
       for (const [key, grant] of grants) {
         const { session, user, salt } = grant;
         const open = session === undefined ? good.users.get(user) === salt : good.sessions.has(session);
@@ -229,7 +229,7 @@ export class Access implements Authorizer {
   }
 }
 
-function own(grant: Grant, { identity }: Caller): Grant {
+function requireOwner(grant: Grant, { identity }: Caller): Grant {
   if (grant.identity !== identityKey(identity)) throw sessionInvalid();
   return grant;
 }

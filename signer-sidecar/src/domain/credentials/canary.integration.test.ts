@@ -31,7 +31,7 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
   let chain: TestChain;
   let token: TestToken;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-  const doors: { port: number; process: ChildProcess }[] = [];
+  const gateways: { port: number; process: ChildProcess }[] = [];
   /** Working, home and temporary directory of the gateways. Catches files written to default locations. */
   let home: string;
   let output = '';
@@ -48,18 +48,18 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
       makeIssuer(),
     ]);
     unlinkSync(token.pinFile); // The fixture writes the PIN only to this file.
-    for (const name of ['alpha-validator', 'alpha-member']) doors.push(await startDoorProcess(name));
+    for (const name of ['alpha-validator', 'alpha-member']) gateways.push(await startGatewayProcess(name));
   });
 
   afterAll(async () => {
-    for (const { process } of doors) process.kill('SIGKILL');
+    for (const { process } of gateways) process.kill('SIGKILL');
     await Promise.all([chain?.stop(), postgres?.stop()]);
     pki?.remove();
     if (token !== undefined) rmSync(token.directory, { recursive: true, force: true });
     rmSync(home, { recursive: true, force: true });
   });
 
-  async function startDoorProcess(name: string): Promise<{ port: number; process: ChildProcess }> {
+  async function startGatewayProcess(name: string): Promise<{ port: number; process: ChildProcess }> {
     const port = await freePort();
     const key = token.record.keys[0]!;
     const { pinFile: _, softhsm, ...hsm } = token.options;
@@ -78,45 +78,45 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
     });
     const file = pki.file(`${name}.json`);
     writeFileSync(file, JSON.stringify(config));
-    const door = spawn(process.execPath, [program, 'door', '--config', file], {
+    const gateway = spawn(process.execPath, [program, 'door', '--config', file], {
       stdio: ['ignore', 'pipe', 'pipe'],
       cwd: home,
       env: { ...process.env, HOME: home, TMPDIR: home },
     });
-    for (const stream of [door.stdout, door.stderr]) stream.on('data', (chunk) => (output += chunk));
-    return { port, process: door };
+    for (const stream of [gateway.stdout, gateway.stderr]) stream.on('data', (chunk) => (output += chunk));
+    return { port, process: gateway };
   }
 
-  async function ask(user: string, at: number, method: string, path: string, body?: object, headers = {}) {
+  async function request(user: string, at: number, method: string, path: string, body?: object, headers = {}) {
     const scope = user === 'admin' ? 'rpc://eth_* signer:admin' : 'rpc://eth_*';
     const send = { path, method, token: await issuer.token(user, scope), headers };
-    const reply = await post(doors[at]!.port, pki, body ?? '', send);
+    const reply = await post(gateways[at]!.port, pki, body ?? '', send);
     return { status: reply.status, body: reply.body };
   }
 
   const transact = async (user: string, at: number, headers: Record<string, string>) => {
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}` };
-    return ask(user, at, 'POST', '/', rpc('eth_sendTransaction', [fields]), headers);
+    return request(user, at, 'POST', '/', rpc('eth_sendTransaction', [fields]), headers);
   };
 
   test('serves enrollment, signing, a transfer, a PIN change and a password change', async () => {
     await until(async () => {
-      const begun = await ask('admin', 0, 'POST', '/v1/bootstrap', { pin: PIN, password: ADMIN_PASSWORD }).catch(
+      const begun = await request('admin', 0, 'POST', '/v1/bootstrap', { pin: PIN, password: ADMIN_PASSWORD }).catch(
         () => undefined,
       );
       return begun?.status === 201;
     }, 60_000);
     // The second gateway may still be starting: it then refuses the connection, or answers 503.
-    const login = () => ask('admin', 1, 'POST', '/v1/sessions', { password: ADMIN_PASSWORD });
+    const login = () => request('admin', 1, 'POST', '/v1/sessions', { password: ADMIN_PASSWORD });
     await until(async () => (await login().catch(() => ({ status: 503 }))).status !== 503, 60_000);
     const admin = await login();
     expect(admin.status, JSON.stringify(admin.body)).toBe(201);
     const adminSession = { 'quorum-session': admin.body.secret };
     const wanted = { issuer: 'https://login.alpha.example', subject: 'alice' };
-    const invited = await ask('admin', 1, 'POST', '/v1/users', wanted, adminSession);
+    const invited = await request('admin', 1, 'POST', '/v1/users', wanted, adminSession);
     const { code } = invited.body;
-    expect((await ask('alice', 0, 'POST', '/v1/enrolments', { code, password: PASSWORD })).status).toBe(201);
-    const opened = await ask('alice', 0, 'POST', '/v1/sessions', { password: PASSWORD });
+    expect((await request('alice', 0, 'POST', '/v1/enrolments', { code, password: PASSWORD })).status).toBe(201);
+    const opened = await request('alice', 0, 'POST', '/v1/sessions', { password: PASSWORD });
     held.push(admin.body.secret, code, opened.body.secret);
     const session = { 'quorum-session': opened.body.secret };
     for (const at of [0, 1]) expect((await transact('alice', at, session)).body.result).toMatch(/^0x/);
@@ -124,29 +124,29 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
     expect((await transact('alice', 1, header)).body.result).toMatch(/^0x/);
     await chain.rpc('anvil_setBalance', [token.record.keys[0]!.address, '0x1']);
     const transfer = { amount: '1', receiver: `0x${'33'.repeat(20)}`, password: PASSWORD };
-    let transferred: Awaited<ReturnType<typeof ask>> | undefined;
+    let transferred: Awaited<ReturnType<typeof request>> | undefined;
     // A busy host may return 503. The idempotency key makes the retry safe.
     await until(async () => {
-      transferred = await ask('alice', 0, 'POST', '/v1/transfers', transfer, { 'idempotency-key': 'once' });
+      transferred = await request('alice', 0, 'POST', '/v1/transfers', transfer, { 'idempotency-key': 'once' });
       return transferred.status !== 503;
     });
     expect(transferred?.body).toMatchObject({ amount: '1' });
     // Failure paths: another user's password, a misspelt field and malformed JSON.
-    expect((await ask('bob', 1, 'POST', '/v1/sessions', { password: PASSWORD })).status).toBe(401);
-    expect((await ask('alice', 0, 'POST', '/v1/sessions', { pasword: PASSWORD })).status).toBe(400);
-    const broken = await post(doors[0]!.port, pki, `{"password":"${PASSWORD}"`, {
+    expect((await request('bob', 1, 'POST', '/v1/sessions', { password: PASSWORD })).status).toBe(401);
+    expect((await request('alice', 0, 'POST', '/v1/sessions', { pasword: PASSWORD })).status).toBe(400);
+    const broken = await post(gateways[0]!.port, pki, `{"password":"${PASSWORD}"`, {
       path: '/v1/sessions',
       token: await issuer.token('alice', 'rpc://eth_*'),
     });
     expect(broken.status).toBe(400);
     expect(broken.text).not.toContain(PASSWORD);
-    const rotated = await ask('admin', 0, 'POST', '/v1/pin', { pin: NEXT_PIN }, adminSession);
+    const rotated = await request('admin', 0, 'POST', '/v1/pin', { pin: NEXT_PIN }, adminSession);
     expect(rotated).toMatchObject({ status: 200, body: { version: 2 } });
     for (const at of [0, 1]) expect((await transact('alice', at, session)).body.result).toMatch(/^0x/);
     const change = { password: PASSWORD, newPassword: NEXT_PASSWORD };
-    expect((await ask('alice', 1, 'POST', '/v1/password', change)).status).toBe(204);
+    expect((await request('alice', 1, 'POST', '/v1/password', change)).status).toBe(204);
     expect((await transact('alice', 1, session)).body.error.data.reason).toBe('session_invalid');
-    expect((await ask('alice', 0, 'POST', '/v1/sessions', { password: NEXT_PASSWORD })).status).toBe(201);
+    expect((await request('alice', 0, 'POST', '/v1/sessions', { password: NEXT_PASSWORD })).status).toBe(201);
   });
 
   test('leaves no secret in logs, the database, files or processes, and finds planted secrets', async () => {

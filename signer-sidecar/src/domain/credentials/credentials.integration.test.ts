@@ -5,13 +5,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import {
-  asker,
   ISSUER,
   identity,
   makeTestOrganization,
+  requester,
   TEST_PIN,
+  TestCredentialServices,
   type TestOrganization,
-  TestSidecar,
 } from '../../../test/credentials/credentials-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
@@ -52,54 +52,57 @@ if (postgresBinaries() !== undefined) {
 }
 
 describe.each(kinds)('credentials in $name', ({ open }) => {
-  let world: TestOrganization;
-  let sidecar: TestSidecar;
+  let env: TestOrganization;
+  let sidecar: TestCredentialServices;
   let closeDatabase: (() => Promise<void>) | undefined;
-  const more: TestSidecar[] = [];
+  const more: TestCredentialServices[] = [];
 
   beforeAll(async () => {
     const database = await open?.();
     closeDatabase = database?.close;
-    world = await makeTestOrganization(database?.store);
-    sidecar = await TestSidecar.start(world.token, world.store);
-    await sidecar.users.bootstrap(asker('admin'), TEST_PIN, passwordOf('admin'));
+    env = await makeTestOrganization(database?.store);
+    sidecar = await TestCredentialServices.start(env.token, env.store);
+    await sidecar.users.bootstrap(requester('admin'), TEST_PIN, passwordOf('admin'));
   }, 240_000);
   afterEach(async () => {
     for (const each of more.splice(0)) await each.stop();
   });
   afterAll(async () => {
     await sidecar?.stop();
-    await world?.remove();
+    await env?.remove();
     await closeDatabase?.();
   });
 
-  async function another(node: string, options: Parameters<typeof TestSidecar.start>[2] = {}): Promise<TestSidecar> {
-    const directory = `${world.token.directory}/${node}`;
-    const made = await TestSidecar.start(world.token, world.store, { node, directory, ...options });
-    more.push(made);
-    return made;
+  async function startGateway(
+    node: string,
+    options: Parameters<typeof TestCredentialServices.start>[2] = {},
+  ): Promise<TestCredentialServices> {
+    const directory = `${env.token.directory}/${node}`;
+    const started = await TestCredentialServices.start(env.token, env.store, { node, directory, ...options });
+    more.push(started);
+    return started;
   }
 
   async function invite(subject: string, role: 'user' | 'administrator' = 'user', seconds = 600): Promise<string> {
     const access = { kind: 'password' as const, password: passwordOf('admin') };
-    return (await sidecar.users.invite(asker('admin'), access, { issuer: ISSUER, subject, role, seconds })).code;
+    return (await sidecar.users.invite(requester('admin'), access, { issuer: ISSUER, subject, role, seconds })).code;
   }
 
   async function enrol(subject: string, role: 'user' | 'administrator' = 'user') {
-    return sidecar.users.enrol(asker(subject), await invite(subject, role), passwordOf(subject));
+    return sidecar.users.enrol(requester(subject), await invite(subject, role), passwordOf(subject));
   }
 
   const openSession = async (subject: string, at = sidecar) =>
-    (await at.sessions.open(asker(subject), passwordOf(subject))).secret;
-  const sign = (at: TestSidecar) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
+    (await at.sessions.open(requester(subject), passwordOf(subject))).secret;
+  const sign = (at: TestCredentialServices) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
   const audited = async () =>
-    (await world.store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY created_at, sequence')).map(
+    (await env.store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY created_at, sequence')).map(
       ({ entry }) => JSON.parse(entry) as { method: string; who: { subject: string }; purpose: { action: string } },
     );
-  const idle = (at: TestSidecar) => vi.waitFor(() => expect(at.hsm.idle()).toBe(true), 30_000);
+  const idle = (at: TestCredentialServices) => vi.waitFor(() => expect(at.hsm.idle()).toBe(true), 30_000);
 
   it('refuses a second bootstrap while an administrator exists', async () => {
-    await expect(sidecar.users.bootstrap(asker('eve'), TEST_PIN, PASSWORD)).rejects.toMatchObject({
+    await expect(sidecar.users.bootstrap(requester('eve'), TEST_PIN, PASSWORD)).rejects.toMatchObject({
       httpStatus: 409,
       data: { reason: 'has_administrator' },
     });
@@ -112,10 +115,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     expect(grant).toMatchObject({ role: 'user' });
     expect(sidecar.access.open(bySession('alice', secret))).toBe(grant);
     await sign(sidecar);
-    const other = await another('alpha-two');
+    const other = await startGateway('alpha-two');
     await other.access.open(bySession('alice', secret));
     await sign(other);
-    await sidecar.sessions.close(asker('alice'), secret);
+    await sidecar.sessions.close(requester('alice'), secret);
     await expect(sidecar.access.open(bySession('alice', secret))).rejects.toMatchObject({
       code: -32001,
       httpStatus: 401,
@@ -130,10 +133,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('notices a session closed at another gateway and logs out', async () => {
     await enrol('ann');
     const secret = await openSession('ann');
-    const other = await another('alpha-watch');
+    const other = await startGateway('alpha-watch');
     other.access.start();
     await other.access.open(bySession('ann', secret));
-    await sidecar.sessions.close(asker('ann'), secret);
+    await sidecar.sessions.close(requester('ann'), secret);
     await idle(other);
     expect(other.logins()).toBe(1);
   });
@@ -145,7 +148,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     for (const thief of ['alice', 'nobody']) {
       const opening = async () => sidecar.access.open(bySession(thief, secret));
       await expect(opening()).rejects.toMatchObject({ data: { reason: 'session_invalid' } });
-      const other = await another(`alpha-${thief}`);
+      const other = await startGateway(`alpha-${thief}`);
       await expect(other.access.open(bySession(thief, secret))).rejects.toMatchObject({ httpStatus: 401 });
       expect(other.logins()).toBe(0);
     }
@@ -163,25 +166,25 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('refuses an expired session in both the gateway and the HSM process', async () => {
     await enrol('amy');
     let now = Date.now();
-    const other = await another('alpha-clock', { now: () => now });
-    const { secret, expiresAt } = await other.sessions.open(asker('amy'), passwordOf('amy'), 60);
+    const other = await startGateway('alpha-clock', { now: () => now });
+    const { secret, expiresAt } = await other.sessions.open(requester('amy'), passwordOf('amy'), 60);
     await other.access.open(bySession('amy', secret));
     now = expiresAt;
     await expect(other.access.open(bySession('amy', secret))).rejects.toMatchObject({ httpStatus: 401 });
     // The HSM process checks expiry against its own clock.
-    const row = await findSession(world.store, 'alpha', secretHash('session', secret), 0);
+    const row = await findSession(env.store, 'alpha', secretHash('session', secret), 0);
     const proof = { kind: 'session' as const, session: { ...row!, expiresAt: Date.now() - 1 }, secret };
-    const asked = other.organization.ask({ op: 'open', proof, credentials: [], hold: { id: 'x', until: now } });
+    const asked = other.organization.requestHsm({ op: 'open', proof, credentials: [], hold: { id: 'x', until: now } });
     await expect(asked).rejects.toMatchObject({ code: 'SESSION_INVALID' });
   });
 
   it('logs out when the last session expires', async () => {
     await enrol('abel');
-    const other = await another('alpha-short');
+    const other = await startGateway('alpha-short');
     const secret = await openSession('abel');
     const proof = await other.organization.sessionProof(identity('abel'), secret);
     const hold = { id: 'short', until: Date.now() + 2_000 };
-    await other.organization.ask({ op: 'open', proof, credentials: [], hold });
+    await other.organization.requestHsm({ op: 'open', proof, credentials: [], hold });
     expect(other.logins()).toBe(1);
     await idle(other);
     expect(Date.now()).toBeGreaterThanOrEqual(hold.until);
@@ -193,10 +196,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('completes or fails with a retryable error every signature queued before a logout', async () => {
     await enrol('axel');
     const secret = await openSession('axel');
-    const other = await another('alpha-drain');
+    const other = await startGateway('alpha-drain');
     await other.access.open(bySession('axel', secret));
     const jobs = Array.from({ length: 60 }, () => sign(other));
-    await sidecar.sessions.close(asker('axel'), secret);
+    await sidecar.sessions.close(requester('axel'), secret);
     await other.access.check();
     const ends = await Promise.allSettled(jobs);
     expect(ends.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(0);
@@ -208,7 +211,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('logs in again on the next session use after the HSM process crashes', async () => {
     await enrol('bea');
     const secret = await openSession('bea');
-    const other = await another('alpha-crash');
+    const other = await startGateway('alpha-crash');
     const before = await other.access.open(bySession('bea', secret));
     await killHsm(other);
     await idle(other);
@@ -220,7 +223,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it('treats a wrong password and an unknown user alike: one key derivation and no HSM login', async () => {
     await enrol('ben');
-    const other = await another('alpha-wrong');
+    const other = await startGateway('alpha-wrong');
     const answers: unknown[] = [];
     const attempts = [
       byPassword('ben', 'not the password'),
@@ -242,7 +245,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it('derives the key once for concurrent and repeated uses of one password', async () => {
     await enrol('bob');
-    const other = await another('alpha-often');
+    const other = await startGateway('alpha-often');
     await Promise.all(Array.from({ length: 20 }, () => other.access.open(byPassword('bob', passwordOf('bob')))));
     await other.access.open(byPassword('bob', passwordOf('bob')));
     expect(other.derivations()).toBe(1);
@@ -255,7 +258,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('rechecks a password after its grant expires, without a new HSM login', async () => {
     await enrol('pia');
     let now = () => Date.now() - 70_000;
-    const other = await another('alpha-seldom', { now: () => now() });
+    const other = await startGateway('alpha-seldom', { now: () => now() });
     await other.access.open(byPassword('pia', passwordOf('pia')));
     await sleep(1_500); // The HSM process checks for expired logins twice a second.
     now = Date.now;
@@ -274,13 +277,13 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       role: 'administrator' as const,
     };
     const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
-    await expect(sidecar.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_MISMATCH' });
+    await expect(sidecar.organization.requestHsm(wrong)).rejects.toMatchObject({ code: 'PIN_MISMATCH' });
     expect(sidecar.logins()).toBe(logins);
     await sign(sidecar);
   });
 
   it('never retries a PIN that the token refused, even after the HSM process restarts', async () => {
-    const other = await another('alpha-refused');
+    const other = await startGateway('alpha-refused');
     const user = {
       organization: 'alpha',
       id: randomUUID(),
@@ -290,12 +293,12 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     };
     const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
     for (let attempt = 0; attempt < 3; attempt += 1) {
-      await expect(other.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
+      await expect(other.organization.requestHsm(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
     }
     expect(other.logins()).toBe(1);
     await killHsm(other);
     await idle(other);
-    await expect(other.organization.ask(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
+    await expect(other.organization.requestHsm(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
     expect(other.logins()).toBe(1);
     await other.access.open(bySession('admin', await openSession('admin')));
     await sign(other);
@@ -305,32 +308,32 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const carol = await enrol('carol');
     const secret = await openSession('carol');
     await sidecar.access.open(bySession('carol', secret));
-    await sidecar.users.setState(asker('admin'), carol.user.id, 'disable', false);
+    await sidecar.users.setState(requester('admin'), carol.user.id, 'disable', false);
     await expect(sidecar.access.open(bySession('carol', secret))).rejects.toMatchObject({ httpStatus: 401 });
     const derivations = sidecar.derivations();
     await expect(openSession('carol')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
     expect(sidecar.derivations()).toBe(derivations + 1);
     await expect(invite('carol')).rejects.toMatchObject({ data: { reason: 'user_disabled' } });
-    await sidecar.users.setState(asker('admin'), carol.user.id, 'enable', false);
+    await sidecar.users.setState(requester('admin'), carol.user.id, 'enable', false);
     await openSession('carol');
-    await sidecar.users.remove(asker('admin'), carol.user.id, false);
+    await sidecar.users.remove(requester('admin'), carol.user.id, false);
     await expect(openSession('carol')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
   });
 
   it('refuses every administrative action of a disabled administrator', async () => {
     const mona = await enrol('mona', 'administrator');
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
-    const { id: session } = await sidecar.sessions.open(asker('admin'), passwordOf('admin'));
-    await sidecar.users.setState(asker('admin'), mona.user.id, 'disable', false);
+    const { id: session } = await sidecar.sessions.open(requester('admin'), passwordOf('admin'));
+    await sidecar.users.setState(requester('admin'), mona.user.id, 'disable', false);
     const tries = [
-      () => sidecar.users.setState(asker('mona'), mona.user.id, 'enable', false),
-      () => sidecar.users.setState(asker('mona'), admin.user.id, 'disable', true),
-      () => sidecar.users.remove(asker('mona'), admin.user.id, true),
-      () => sidecar.sessions.revoke(asker('mona'), session, true),
+      () => sidecar.users.setState(requester('mona'), mona.user.id, 'enable', false),
+      () => sidecar.users.setState(requester('mona'), admin.user.id, 'disable', true),
+      () => sidecar.users.remove(requester('mona'), admin.user.id, true),
+      () => sidecar.sessions.revoke(requester('mona'), session, true),
     ];
     for (const attempt of tries) await expect(attempt()).rejects.toMatchObject({ data: { reason: 'user_disabled' } });
     await expect(openSession('mona')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
-    await sidecar.users.remove(asker('admin'), mona.user.id, false);
+    await sidecar.users.remove(requester('admin'), mona.user.id, false);
   });
 
   it('keeps a user disabled who is disabled while redeeming an invitation', async () => {
@@ -338,19 +341,19 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const nils = async () => (await sidecar.users.list()).find(({ user }) => user.subject === 'nils')!;
     const { id } = (await nils()).user;
     const { organization } = sidecar;
-    const ask = organization.ask.bind(organization);
-    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
-      const answer = await ask(request);
+    const requestHsm = organization.requestHsm.bind(organization);
+    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
+      const answer = await requestHsm(request);
       // The password-wrapped key exists but is not stored yet.
-      if (request.op === 'redeem') await sidecar.users.setState(asker('admin'), id, 'disable', false);
+      if (request.op === 'redeem') await sidecar.users.setState(requester('admin'), id, 'disable', false);
       return answer;
-    }) as typeof organization.ask;
+    }) as typeof organization.requestHsm;
     try {
-      await expect(sidecar.users.enrol(asker('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
+      await expect(sidecar.users.enrol(requester('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
         data: { reason: 'invitation_invalid' },
       });
     } finally {
-      organization.ask = ask;
+      organization.requestHsm = requestHsm;
     }
     expect(await nils()).toMatchObject({ state: 'disabled', enrolled: false });
   });
@@ -358,15 +361,15 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('refuses to delete the last administrator without force', async () => {
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
     expect(admin).toMatchObject({ state: 'active', enrolled: true, user: { role: 'administrator' } });
-    const leaving = sidecar.users.remove(asker('admin'), admin.user.id, false);
+    const leaving = sidecar.users.remove(requester('admin'), admin.user.id, false);
     await expect(leaving).rejects.toMatchObject({ data: { reason: 'last_administrator' } });
   });
 
   it('refuses an invitation that would demote the last administrator', async () => {
     const access = { kind: 'session' as const, secret: await openSession('admin') };
-    const himself = { issuer: ISSUER, subject: 'admin', role: 'user' as const, seconds: 600 };
-    const { code } = await sidecar.users.invite(asker('admin'), access, himself);
-    await expect(sidecar.users.enrol(asker('admin'), code, PASSWORD)).rejects.toMatchObject({
+    const demotion = { issuer: ISSUER, subject: 'admin', role: 'user' as const, seconds: 600 };
+    const { code } = await sidecar.users.invite(requester('admin'), access, demotion);
+    await expect(sidecar.users.enrol(requester('admin'), code, PASSWORD)).rejects.toMatchObject({
       data: { reason: 'last_administrator' },
     });
     await openSession('admin');
@@ -375,28 +378,28 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('refuses a session whose password changed while it was being opened', async () => {
     await enrol('paul');
     const { organization } = sidecar;
-    const ask = organization.ask.bind(organization);
+    const requestHsm = organization.requestHsm.bind(organization);
     let change: Promise<unknown> | undefined;
-    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
-      const answer = await ask(request);
+    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
+      const answer = await requestHsm(request);
       // The session exists but is not stored yet.
       if (request.op === 'create-session') {
-        change ??= sidecar.users.changePassword(asker('paul'), passwordOf('paul'), 'another password');
+        change ??= sidecar.users.changePassword(requester('paul'), passwordOf('paul'), 'another password');
         await change;
       }
       return answer;
-    }) as typeof organization.ask;
+    }) as typeof organization.requestHsm;
     try {
       await expect(openSession('paul')).rejects.toMatchObject({ data: { reason: 'password_changed' } });
     } finally {
-      organization.ask = ask;
+      organization.requestHsm = requestHsm;
     }
-    await sidecar.sessions.open(asker('paul'), 'another password');
+    await sidecar.sessions.open(requester('paul'), 'another password');
   });
 
   it('accepts an invitation only once, for its user and role, and before it expires', async () => {
     const code = await invite('dora');
-    const asEve = sidecar.users.enrol(asker('eve'), code, PASSWORD);
+    const asEve = sidecar.users.enrol(requester('eve'), code, PASSWORD);
     await expect(asEve).rejects.toMatchObject({ data: { reason: 'invitation_invalid' } });
     expect(await audited()).toContainEqual(
       expect.objectContaining({
@@ -405,19 +408,19 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
         verdict: expect.objectContaining({ result: 'refused' }),
       }),
     );
-    await world.store.query("UPDATE invitations SET role = 'administrator' WHERE code_hash = $1", [
+    await env.store.query("UPDATE invitations SET role = 'administrator' WHERE code_hash = $1", [
       secretHash('invitation', code),
     ]);
-    await expect(sidecar.users.enrol(asker('dora'), code, PASSWORD)).rejects.toMatchObject({
+    await expect(sidecar.users.enrol(requester('dora'), code, PASSWORD)).rejects.toMatchObject({
       data: { reason: 'invitation_invalid' },
     });
     await enrol('dora');
-    await expect(sidecar.users.enrol(asker('dora'), code, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(sidecar.users.enrol(requester('dora'), code, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
     const late = await invite('dirk');
-    await world.store.query('UPDATE invitations SET expires_ms = expires_ms - 600000 WHERE code_hash = $1', [
+    await env.store.query('UPDATE invitations SET expires_ms = expires_ms - 600000 WHERE code_hash = $1', [
       secretHash('invitation', late),
     ]);
-    await expect(sidecar.users.enrol(asker('dirk'), late, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(sidecar.users.enrol(requester('dirk'), late, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
   });
 
   it('does not make a user an administrator when the role is changed in the database', async () => {
@@ -425,22 +428,22 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const secret = await openSession('emil');
     const wanted = { issuer: ISSUER, subject: 'mallory', role: 'administrator' as const, seconds: 600 };
     const inviting = (access: Parameters<typeof sidecar.users.invite>[1]) =>
-      sidecar.users.invite(asker('emil'), access, wanted);
+      sidecar.users.invite(requester('emil'), access, wanted);
     await expect(inviting({ kind: 'session', secret })).rejects.toMatchObject({
       data: { reason: 'administrator_required' },
     });
-    await world.store.query("UPDATE users SET role = 'administrator' WHERE id = $1", [emil.user.id]);
+    await env.store.query("UPDATE users SET role = 'administrator' WHERE id = $1", [emil.user.id]);
     await expect(inviting({ kind: 'session', secret })).rejects.toMatchObject({ httpStatus: 401 });
     await expect(inviting({ kind: 'password', password: passwordOf('emil') })).rejects.toMatchObject({
       httpStatus: 401,
     });
-    await world.store.query("UPDATE users SET role = 'user' WHERE id = $1", [emil.user.id]);
+    await env.store.query("UPDATE users SET role = 'user' WHERE id = $1", [emil.user.id]);
   });
 
   it('refuses wrapped keys and sessions that were swapped between users in the database', async () => {
     const [finn, gina] = [await enrol('finn'), await enrol('gina')];
-    const [hers, his] = [await openSession('gina'), await openSession('finn')];
-    await world.store.transaction(async ({ query }) => {
+    const [ginaSecret, finnSecret] = [await openSession('gina'), await openSession('finn')];
+    await env.store.transaction(async ({ query }) => {
       await query('UPDATE wrapped_keys SET user_id = $1 WHERE user_id = $2', [await placeholder(), finn.user.id]);
       await query('UPDATE wrapped_keys SET user_id = $1 WHERE user_id = $2', [finn.user.id, gina.user.id]);
       async function placeholder() {
@@ -453,25 +456,25 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       }
     });
     for (const password of [passwordOf('finn'), passwordOf('gina')]) {
-      await expect(sidecar.sessions.open(asker('finn'), password)).rejects.toMatchObject({ httpStatus: 401 });
+      await expect(sidecar.sessions.open(requester('finn'), password)).rejects.toMatchObject({ httpStatus: 401 });
     }
-    await world.store.query('UPDATE sessions SET user_id = $1 WHERE secret_hash = $2', [
+    await env.store.query('UPDATE sessions SET user_id = $1 WHERE secret_hash = $2', [
       finn.user.id,
-      secretHash('session', hers),
+      secretHash('session', ginaSecret),
     ]);
-    const other = await another('alpha-swapped');
-    await expect(other.access.open(bySession('finn', hers))).rejects.toMatchObject({ httpStatus: 401 });
-    await other.access.open(bySession('finn', his));
+    const other = await startGateway('alpha-swapped');
+    await expect(other.access.open(bySession('finn', ginaSecret))).rejects.toMatchObject({ httpStatus: 401 });
+    await other.access.open(bySession('finn', finnSecret));
   });
 
   it('refuses the old password and its sessions after a password change', async () => {
     await enrol('hugo');
     const secret = await openSession('hugo');
-    const wrong = sidecar.users.changePassword(asker('hugo'), 'not the password', 'another password');
+    const wrong = sidecar.users.changePassword(requester('hugo'), 'not the password', 'another password');
     await expect(wrong).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
-    await sidecar.users.changePassword(asker('hugo'), passwordOf('hugo'), 'another password');
+    await sidecar.users.changePassword(requester('hugo'), passwordOf('hugo'), 'another password');
     await expect(openSession('hugo')).rejects.toMatchObject({ httpStatus: 401 });
-    await sidecar.sessions.open(asker('hugo'), 'another password');
+    await sidecar.sessions.open(requester('hugo'), 'another password');
     await expect(sidecar.access.open(bySession('hugo', secret))).rejects.toMatchObject({ httpStatus: 401 });
   });
 
@@ -479,30 +482,30 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     await enrol('ida');
     const code = await invite('ida');
     const { organization } = sidecar;
-    const ask = organization.ask.bind(organization);
-    organization.ask = (async (request: Parameters<typeof ask>[0]) => {
-      const answer = await ask(request);
+    const requestHsm = organization.requestHsm.bind(organization);
+    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
+      const answer = await requestHsm(request);
       // The thief's wrapped key exists but is not stored yet.
-      if (request.op === 'change-password') await sidecar.users.enrol(asker('ida'), code, 'her new password');
+      if (request.op === 'change-password') await sidecar.users.enrol(requester('ida'), code, 'her new password');
       return answer;
-    }) as typeof organization.ask;
+    }) as typeof organization.requestHsm;
     try {
-      const change = sidecar.users.changePassword(asker('ida'), passwordOf('ida'), 'the password of a thief');
+      const change = sidecar.users.changePassword(requester('ida'), passwordOf('ida'), 'the password of a thief');
       await expect(change).rejects.toMatchObject({ data: { reason: 'password_changed' } });
     } finally {
-      organization.ask = ask;
+      organization.requestHsm = requestHsm;
     }
-    await expect(sidecar.sessions.open(asker('ida'), 'the password of a thief')).rejects.toMatchObject({
+    await expect(sidecar.sessions.open(requester('ida'), 'the password of a thief')).rejects.toMatchObject({
       httpStatus: 401,
     });
-    await sidecar.sessions.open(asker('ida'), 'her new password');
+    await sidecar.sessions.open(requester('ida'), 'her new password');
   });
 
   it("revokes the old password's grant at other gateways when the user enrolls again", async () => {
     await enrol('ines');
-    const other = await another('alpha-old-password');
+    const other = await startGateway('alpha-old-password');
     await other.access.open(byPassword('ines', passwordOf('ines')));
-    await sidecar.users.enrol(asker('ines'), await invite('ines'), 'her new password');
+    await sidecar.users.enrol(requester('ines'), await invite('ines'), 'her new password');
     await other.access.check();
     await expect(other.access.open(byPassword('ines', passwordOf('ines')))).rejects.toMatchObject({ httpStatus: 401 });
   });
@@ -510,49 +513,49 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('changes the PIN without user passwords and keeps sessions valid at all gateways', async () => {
     await enrol('iris');
     const secret = await openSession('iris');
-    const other = await another('alpha-three');
+    const other = await startGateway('alpha-three');
     await other.access.open(bySession('iris', secret));
     const access = { kind: 'session' as const, secret: await openSession('admin') };
-    const [before] = await credentialRows(world.store, 'alpha');
-    const { version } = await changePin(sidecar.organization, asker('admin'), access, { changedAtToken: false });
+    const [before] = await credentialRows(env.store, 'alpha');
+    const { version } = await changePin(sidecar.organization, requester('admin'), access, { changedAtToken: false });
     expect(version).toBe(before!.version + 1);
     await sidecar.access.open(bySession('iris', secret));
     await sign(sidecar);
     await other.access.open(bySession('iris', secret));
     await sign(other);
-    const late = await another('alpha-four');
+    const late = await startGateway('alpha-four');
     await late.access.open(bySession('iris', secret));
     await sign(late);
     expect(late.logins()).toBe(1);
     await openSession('iris');
-    const user = asker('iris');
-    const notHis = changePin(sidecar.organization, user, { kind: 'session', secret }, { changedAtToken: false });
-    await expect(notHis).rejects.toMatchObject({ data: { reason: 'administrator_required' } });
+    const user = requester('iris');
+    const unauthorized = changePin(sidecar.organization, user, { kind: 'session', secret }, { changedAtToken: false });
+    await expect(unauthorized).rejects.toMatchObject({ data: { reason: 'administrator_required' } });
   });
 
   it('ignores a PIN change whose packed token was not stored, and allows repeating it', async () => {
     const secret = await openSession('admin');
     const { organization } = sidecar;
-    const [active] = await credentialRows(world.store, 'alpha');
+    const [active] = await credentialRows(env.store, 'alpha');
     const proof = await organization.sessionProof(identity('admin'), secret);
     const version = active!.version + 1;
-    const { credential } = await organization.ask({ op: 'prepare-pin', proof, credentials: [active!], version });
-    await putCredential(world.store, 'alpha', 'pending', credential);
+    const { credential } = await organization.requestHsm({ op: 'prepare-pin', proof, credentials: [active!], version });
+    await putCredential(env.store, 'alpha', 'pending', credential);
     const credentials = [active!, credential];
-    await organization.ask({ op: 'apply-pin', proof, credentials, sessions: [], changedAtToken: false });
+    await organization.requestHsm({ op: 'apply-pin', proof, credentials, sessions: [], changedAtToken: false });
     // The result of apply-pin is not stored, as during a database outage.
-    const works = async (at: TestSidecar, opened: string) => {
+    const works = async (at: TestCredentialServices, opened: string) => {
       await at.access.open(bySession('admin', opened));
       await sign(at);
     };
     await works(sidecar, await openSession('admin'));
-    expect(await credentialRows(world.store, 'alpha')).toMatchObject([active, { version }]);
-    const other = await another('alpha-unstored');
+    expect(await credentialRows(env.store, 'alpha')).toMatchObject([active, { version }]);
+    const other = await startGateway('alpha-unstored');
     await works(other, await openSession('admin'));
     const access = { kind: 'session' as const, secret: await openSession('admin') };
-    await changePin(organization, asker('admin'), access, { changedAtToken: false });
-    expect(await credentialRows(world.store, 'alpha')).toMatchObject([{ version, archive: expect.any(String) }]);
-    for (const at of [sidecar, other, await another('alpha-stored')]) await works(at, access.secret);
+    await changePin(organization, requester('admin'), access, { changedAtToken: false });
+    expect(await credentialRows(env.store, 'alpha')).toMatchObject([{ version, archive: expect.any(String) }]);
+    for (const at of [sidecar, other, await startGateway('alpha-stored')]) await works(at, access.secret);
   });
 
   it('counts wrong passwords across gateways and increases the delay', async () => {
@@ -564,9 +567,9 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       forgetSeconds: 3_600,
       forgiveSeconds: 36,
     };
-    const [one, two] = [await another('alpha-t1', { throttle }), await another('alpha-t2', { throttle })];
-    const tryAt = (at: TestSidecar, password = `guess ${randomUUID()}`) =>
-      at.sessions.open(asker('jan'), password).catch((error) => error);
+    const [one, two] = [await startGateway('alpha-t1', { throttle }), await startGateway('alpha-t2', { throttle })];
+    const tryAt = (at: TestCredentialServices, password = `guess ${randomUUID()}`) =>
+      at.sessions.open(requester('jan'), password).catch((error) => error);
     const [first, second, third] = [await tryAt(one), await tryAt(two), await tryAt(one)];
     for (const error of [first, second, third]) expect(error).toMatchObject({ httpStatus: 401 });
     const derivations = one.derivations() + two.derivations();
@@ -577,14 +580,14 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       expect(error.data.retryAfterSeconds).toBeLessThanOrEqual(15);
     }
     expect(one.derivations() + two.derivations()).toBe(derivations);
-    await world.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
+    await env.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
     expect(await tryAt(one)).toMatchObject({ httpStatus: 401 });
     const later = await tryAt(two);
     expect(later.data.retryAfterSeconds).toBeGreaterThan(15);
-    await world.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
-    await one.sessions.open(asker('jan'), passwordOf('jan'));
+    await env.store.query("UPDATE credential_failures SET blocked_until = now() - interval '1 second'");
+    await one.sessions.open(requester('jan'), passwordOf('jan'));
     expect(await tryAt(two)).toMatchObject({ httpStatus: 401 });
-    await one.sessions.open(asker('jan'), passwordOf('jan'));
+    await one.sessions.open(requester('jan'), passwordOf('jan'));
   });
 
   it('applies the attempt limit to concurrent guesses', async () => {
@@ -596,10 +599,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       forgetSeconds: 3_600,
       forgiveSeconds: 36,
     };
-    const other = await another('alpha-flood', { throttle });
+    const other = await startGateway('alpha-flood', { throttle });
     const errors = await Promise.all(
       Array.from({ length: 20 }, (_, index) =>
-        other.sessions.open(asker('kim'), `guess number ${index}`).catch((error) => error),
+        other.sessions.open(requester('kim'), `guess number ${index}`).catch((error) => error),
       ),
     );
     expect(errors.filter(({ httpStatus }) => httpStatus === 401)).toHaveLength(3);
@@ -628,12 +631,12 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it("bootstraps again with the mounted packed token's original PIN after a PIN change", async () => {
     const admin = (await sidecar.users.list()).find(({ user }) => user.subject === 'admin')!;
-    await sidecar.users.remove(asker('admin'), admin.user.id, true);
-    await sidecar.users.bootstrap(asker('heir'), TEST_PIN, passwordOf('heir'));
+    await sidecar.users.remove(requester('admin'), admin.user.id, true);
+    await sidecar.users.bootstrap(requester('heir'), TEST_PIN, passwordOf('heir'));
     const secret = await openSession('heir');
     await sidecar.access.open(bySession('heir', secret));
     await sign(sidecar);
-    const other = await another('alpha-anew');
+    const other = await startGateway('alpha-anew');
     await other.access.open(bySession('heir', secret));
     await sign(other);
     await expect(openSession('alice')).rejects.toMatchObject({ data: { reason: 'wrong_password' } });
@@ -641,7 +644,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 });
 
 /** Kills a gateway's HSM process, as a crash would, and waits until the gateway notices. */
-async function killHsm({ hsm }: TestSidecar): Promise<void> {
+async function killHsm({ hsm }: TestCredentialServices): Promise<void> {
   const pid = hsm.pid();
   if (pid === undefined || !readdirSync('/proc').includes(String(pid))) throw new Error('no HSM process');
   expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8')).toContain('worker-main');

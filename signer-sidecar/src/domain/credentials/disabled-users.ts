@@ -55,12 +55,12 @@ export class DisabledUsers {
   /** Reads the list again, and keeps the last one if the database does not answer. Never rejects. */
   async refresh(): Promise<void> {
     this.#started += 1;
-    const turn = this.#started;
+    const generation = this.#started;
     const users = await disabledUsers(this.#store, this.#organization).catch(() => undefined);
     // A slow query must not overwrite the result of a later one.
-    if (users === undefined || turn < this.#applied) return;
+    if (users === undefined || generation < this.#applied) return;
     const [before, now] = [this.#disabled, new Set(users.map(identityKey))];
-    this.#applied = turn;
+    this.#applied = generation;
     this.#disabled = now;
     for (const { user, end } of this.#followers) if (now.has(user) && !before?.has(user)) end();
   }

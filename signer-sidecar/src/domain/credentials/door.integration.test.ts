@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { TEST_PIN } from '../../../test/credentials/credentials-fixture.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   post,
   provider,
@@ -18,13 +18,13 @@ import {
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 let pki: TestPki;
 let chain: TestChain;
 let token: TestToken;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let store: EmbeddedStore;
 let admin: string;
 let adminSession: string;
@@ -44,11 +44,11 @@ beforeAll(async () => {
     upstream: { http: chain.url },
     signer: tokenSigner(token, { sessions: { defaultSeconds: 60, maxSeconds: 600 } }),
   });
-  door = await startDoor(config, log, { store });
+  gateway = await startGateway(config, log, { store });
   admin = await issuer.token('admin', 'rpc://eth_* rpc://personal_sign signer:admin');
   bearers.set('alice', await issuer.token('alice', 'rpc://eth_*'));
-  adminSession = await beginAndOpen(door.ports.door, pki, admin, TEST_PIN);
-  const invited = await ask(
+  adminSession = await bootstrapAndOpenSession(gateway.ports.door, pki, admin, TEST_PIN);
+  const invited = await request(
     admin,
     'POST',
     '/v1/users',
@@ -58,27 +58,27 @@ beforeAll(async () => {
     },
   );
   const code = invited.body.code as string;
-  await ask(bearers.get('alice')!, 'POST', '/v1/enrolments', { code, password: 'the words of alice' });
+  await request(bearers.get('alice')!, 'POST', '/v1/enrolments', { code, password: 'the words of alice' });
 });
 
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   await chain?.stop();
   pki?.remove();
   if (token !== undefined) rmSync(token.directory, { recursive: true, force: true });
 });
 
-const ask = (bearer: string, method: string, path: string, body?: object, headers: Record<string, string> = {}) =>
-  post(door.ports.door, pki, body ?? '', { method, path, token: bearer, headers });
+const request = (bearer: string, method: string, path: string, body?: object, headers: Record<string, string> = {}) =>
+  post(gateway.ports.door, pki, body ?? '', { method, path, token: bearer, headers });
 const alice = () => bearers.get('alice')!;
 const transaction = () => ({ from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0' });
 const sign = (headers: Record<string, string>, bearer = alice()) =>
-  ask(bearer, 'POST', '/', rpc('eth_signTransaction', [transaction()]), headers);
+  request(bearer, 'POST', '/', rpc('eth_signTransaction', [transaction()]), headers);
 
 describe('JSON-RPC', () => {
   test('serves reads and eth_accounts without a session, and requires one for signing', async () => {
-    expect((await ask(alice(), 'POST', '/', rpc('eth_accounts'))).body.result).toHaveLength(1);
-    expect((await ask(alice(), 'POST', '/', rpc('eth_blockNumber'))).body.result).toMatch(/^0x/);
+    expect((await request(alice(), 'POST', '/', rpc('eth_accounts'))).body.result).toHaveLength(1);
+    expect((await request(alice(), 'POST', '/', rpc('eth_blockNumber'))).body.result).toMatch(/^0x/);
     const reply = await sign({});
     expect(reply.status).toBe(401);
     expect(reply.body.error).toMatchObject({ code: -32001, data: { reason: 'session_required', retryable: false } });
@@ -86,9 +86,9 @@ describe('JSON-RPC', () => {
   });
 
   test('unmodified ethers signs and sends with a session in a header', async () => {
-    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    const opened = await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
     expect(opened.status).toBe(201);
-    const user = provider(door.ports.door, pki, alice(), opened.body.secret);
+    const user = provider(gateway.ports.door, pki, alice(), opened.body.secret);
     const sent = await (await user.getSigner()).sendTransaction({ to: `0x${'33'.repeat(20)}` });
     expect((await sent.wait())?.status).toBe(1);
     user.destroy();
@@ -105,7 +105,7 @@ describe('JSON-RPC', () => {
 
   test('refuses only the signing call of a batch without a session', async () => {
     const batch = [rpc('eth_signTransaction', [transaction()], 1), rpc('eth_chainId', [], 2)];
-    const { status, body } = await ask(alice(), 'POST', '/', batch);
+    const { status, body } = await request(alice(), 'POST', '/', batch);
     expect(status).toBe(200);
     expect(body[0].error.data.reason).toBe('session_required');
     expect(body[1].result).toBe('0x1450a');
@@ -116,13 +116,13 @@ describe('JSON-RPC', () => {
   });
 
   test("reads a WebSocket's session from the subprotocol", async () => {
-    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    const opened = await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
     const answers: Record<string, { result?: string; error?: { data: { reason: string } } }> = {};
     for (const [name, protocols] of [
       ['with', ['quorum-rpc', `bearer.${alice()}`, `session.${opened.body.secret}`]],
       ['without', ['quorum-rpc', `bearer.${alice()}`]],
     ] as const) {
-      const socket = new WebSocket(`wss://localhost:${door.ports.door}/`, [...protocols], {
+      const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/`, [...protocols], {
         ca: pki.organization.certificatePem,
       });
       answers[name] = await new Promise((resolve, reject) => {
@@ -146,7 +146,7 @@ describe('REST', () => {
       [86_400, 600],
     ] as const) {
       const body = { password: 'the words of alice', ...(seconds === undefined ? {} : { seconds }) };
-      const opened = await ask(alice(), 'POST', '/v1/sessions', body);
+      const opened = await request(alice(), 'POST', '/v1/sessions', body);
       const left = (Date.parse(opened.body.expiresAt) - Date.now()) / 1000;
       expect(left).toBeGreaterThan(expected - 30);
       expect(left).toBeLessThanOrEqual(expected);
@@ -154,27 +154,29 @@ describe('REST', () => {
   });
 
   test("lists sessions without secrets, and lets only an administrator revoke another user's session", async () => {
-    const { secret, id } = (await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).body;
-    const own = await ask(alice(), 'GET', '/v1/sessions?all=true');
+    const { secret, id } = (await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).body;
+    const own = await request(alice(), 'GET', '/v1/sessions?all=true');
     expect(own.text).not.toContain(secret);
     expect(new Set(own.body.sessions.map(({ subject }: { subject: string }) => subject))).toEqual(new Set(['alice']));
-    const all = await ask(admin, 'GET', '/v1/sessions?all=true');
+    const all = await request(admin, 'GET', '/v1/sessions?all=true');
     const adminsId = all.body.sessions.find(({ subject }: { subject: string }) => subject === 'admin').id;
-    expect((await ask(alice(), 'DELETE', `/v1/sessions/${adminsId}`)).status).toBe(401);
+    expect((await request(alice(), 'DELETE', `/v1/sessions/${adminsId}`)).status).toBe(401);
     expect((await sign({ 'quorum-session': secret })).status).toBe(200);
-    expect((await ask(admin, 'DELETE', `/v1/sessions/${id}`)).status).toBe(204);
+    expect((await request(admin, 'DELETE', `/v1/sessions/${id}`)).status).toBe(204);
     expect((await sign({ 'quorum-session': secret })).status).toBe(401);
   });
 
   test('requires signer:admin to list users, and an administrator session to invite one', async () => {
     const mallory = { issuer: 'https://login.alpha.example', subject: 'mallory' };
-    expect((await ask(alice(), 'GET', '/v1/users')).status).toBe(403);
-    expect((await ask(admin, 'POST', '/v1/users', mallory)).body).toMatchObject({ reason: 'session_required' });
+    expect((await request(alice(), 'GET', '/v1/users')).status).toBe(403);
+    expect((await request(admin, 'POST', '/v1/users', mallory)).body).toMatchObject({ reason: 'session_required' });
     const scopeAlone = await issuer.token('alice', 'rpc://eth_* signer:admin');
-    const opened = await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
-    const asAlice = await ask(scopeAlone, 'POST', '/v1/users', mallory, { 'quorum-session': opened.body.secret });
+    const opened = await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
+    const asAlice = await request(scopeAlone, 'POST', '/v1/users', mallory, { 'quorum-session': opened.body.secret });
     expect(asAlice).toMatchObject({ status: 403, body: { reason: 'administrator_required' } });
-    const users = (await ask(admin, 'GET', '/v1/users')).body.users.map(({ subject }: { subject: string }) => subject);
+    const users = (await request(admin, 'GET', '/v1/users')).body.users.map(
+      ({ subject }: { subject: string }) => subject,
+    );
     expect(users).toEqual(['admin', 'alice']);
   });
 
@@ -186,10 +188,10 @@ describe('REST', () => {
       ['/v1/password', { password: 'canary-canary', newPassword: 'short' }, 'at least 12'],
       ['/v1/pin', { changedAtToken: true }, 'changedAtToken'],
     ];
-    for (const [path, body, said] of cases) {
-      const reply = await ask(admin, 'POST', path, body);
+    for (const [path, body, expectedText] of cases) {
+      const reply = await request(admin, 'POST', path, body);
       expect(reply.status).toBe(400);
-      expect(reply.body.title).toContain(said);
+      expect(reply.body.title).toContain(expectedText);
       expect(reply.text).not.toContain('canary');
     }
   });
@@ -198,7 +200,7 @@ describe('REST', () => {
     const bearer = await issuer.token('guessing', 'rpc://eth_*');
     const statuses: number[] = [];
     for (let attempt = 0; attempt < 7; attempt += 1) {
-      const reply = await ask(bearer, 'POST', '/v1/sessions', { password: `guess ${attempt}` });
+      const reply = await request(bearer, 'POST', '/v1/sessions', { password: `guess ${attempt}` });
       statuses.push(reply.status);
       if (reply.status !== 429) continue;
       expect(Number(reply.headers['retry-after'])).toBeGreaterThan(1);
@@ -206,7 +208,7 @@ describe('REST', () => {
     }
     expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429]);
     // Another user at the same address is not blocked.
-    expect((await ask(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).status).toBe(201);
+    expect((await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).status).toBe(201);
   });
 
   test('refuses excess concurrent key derivations with a retryable 503', async () => {
@@ -216,7 +218,7 @@ describe('REST', () => {
     // Open the connections first, so that the requests arrive together even if handshakes are slower than derivations.
     const agent = new Agent({ keepAlive: true });
     const all = (body: object, path: string) =>
-      Promise.all(tokens.map((bearer) => post(door.ports.door, pki, body, { path, token: bearer, agent })));
+      Promise.all(tokens.map((bearer) => post(gateway.ports.door, pki, body, { path, token: bearer, agent })));
     await all(rpc('eth_accounts'), '/');
     const replies = await all({ password: 'whatever it is' }, '/v1/sessions');
     agent.destroy();

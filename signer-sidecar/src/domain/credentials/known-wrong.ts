@@ -9,7 +9,7 @@ const MAX_ENTRIES = 10_000;
 /** A request that hangs must not hold up others with the same password. A check takes about 0.15 s. */
 const WAIT_MS = 3_000;
 
-export class KnownWrong {
+export class WrongPasswordCache {
   readonly #key = randomBytes(32);
   readonly #now: () => number;
   /** Expiry time by cache key, oldest first. */
@@ -22,7 +22,7 @@ export class KnownWrong {
   }
 
   /** Derives the cache key. It covers the user and the wrapped key, so it changes when the password becomes valid. */
-  nameOf(proof: OpenProof): string {
+  cacheKey(proof: OpenProof): string {
     return createHmac('sha256', this.#key).update(JSON.stringify(proof)).digest('base64');
   }
 

@@ -1,6 +1,6 @@
 /** Wires up the services that unlock the account token for users. */
 
-import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 import { Counter } from 'prom-client';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';
@@ -28,7 +28,7 @@ export interface Credentials {
 }
 
 export interface CredentialParts {
-  node: DoorConfig['node'];
+  node: GatewayConfig['node'];
   signer: SignerConfig;
   store: Store;
   hsm: AccountHsm;

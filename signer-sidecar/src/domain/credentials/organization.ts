@@ -2,11 +2,11 @@
 import { createHmac, hash } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type {
+  AuditActor,
   AuditEntry,
   CredentialAction,
   Purpose,
   Verdict,
-  Who,
 } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';
@@ -26,7 +26,7 @@ import type { Caller } from '../../base/caller.ts';
 import type { Identity } from '../../base/identity.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { KnownWrong } from './known-wrong.ts';
+import { WrongPasswordCache } from './known-wrong.ts';
 import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
 import { credentialRows, findUser, findWrap, lockOrganization, putCredential, replaceWrap } from './rows.ts';
 import { deleteOutdatedSessions, findSession } from './session-rows.ts';
@@ -34,7 +34,7 @@ import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './thr
 
 /** Audit chain for credential events. */
 const LANE = 'credentials';
-const NOBODY = '00000000-0000-0000-0000-000000000000';
+const NIL_USER_ID = '00000000-0000-0000-0000-000000000000';
 
 export interface OrganizationParts {
   organization: string;
@@ -55,7 +55,7 @@ export interface OrganizationParts {
 }
 
 /** The authenticated caller of a request, with the method and remote address. */
-export interface Asker {
+export interface Requester {
   identity: Identity;
   rules: readonly string[];
   method: string;
@@ -72,7 +72,7 @@ export class Organization {
   readonly #parts: OrganizationParts;
   readonly #throttle: Throttle;
   readonly #pins: Throttle;
-  readonly #knownWrong: KnownWrong;
+  readonly #wrongPasswords: WrongPasswordCache;
 
   constructor(parts: OrganizationParts) {
     this.#parts = parts;
@@ -83,12 +83,12 @@ export class Organization {
     this.log = parts.log;
     this.now = parts.now ?? Date.now;
     this.#throttle = new Throttle(parts.store, parts.organization, parts.throttle);
-    this.#knownWrong = new KnownWrong(this.now);
+    this.#wrongPasswords = new WrongPasswordCache(this.now);
     this.#pins = new Throttle(parts.store, parts.organization, parts.throttle ?? pinThrottle);
   }
 
   /** Sends a request to the HSM process. @throws CredentialError, HsmError */
-  ask<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
+  requestHsm<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
     return (this.#parts.replacement ?? this.hsm).credential(request);
   }
 
@@ -105,10 +105,14 @@ export class Organization {
    * Runs `work` with the session or password from the caller's headers.
    * @throws RpcError if there is neither, or it is not valid for the caller
    */
-  async withProof<T>(asker: Asker, access: Caller['access'], work: (proof: OpenProof) => Promise<T>): Promise<T> {
+  async withProof<T>(
+    requester: Requester,
+    access: Caller['access'],
+    work: (proof: OpenProof) => Promise<T>,
+  ): Promise<T> {
     if (access === undefined) throw sessionRequired();
-    if (access.kind === 'password') return this.withPassword(asker, access.password, work);
-    return work(await this.sessionProof(asker.identity, access.secret));
+    if (access.kind === 'password') return this.withPassword(requester, access.password, work);
+    return work(await this.sessionProof(requester.identity, access.secret));
   }
 
   /** @throws RpcError session_invalid if the session is unknown, has expired or belongs to another user */
@@ -125,40 +129,40 @@ export class Organization {
    * A wrong password, an unknown user and a disabled user are indistinguishable to the caller.
    * @throws RpcError wrong_password, too_many_passwords, or whatever `work` throws
    */
-  async withPassword<T>(asker: Asker, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
-    const { identity } = asker;
+  async withPassword<T>(requester: Requester, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
+    const { identity } = requester;
     const { issuer, subject } = identity;
     const found = identity.kind === 'token' ? await findUser(this.store, this.name, identity) : undefined;
     // Query even for an unknown user, so that timing does not reveal who is enrolled.
-    const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NOBODY);
-    const user: UserRef = found?.user ?? { organization: this.name, id: NOBODY, issuer, subject, role: 'user' };
+    const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NIL_USER_ID);
+    const user: UserRef = found?.user ?? { organization: this.name, id: NIL_USER_ID, issuer, subject, role: 'user' };
     const proof: OpenProof = { kind: 'password', user, wrap, password };
-    const name = this.#knownWrong.nameOf(proof);
-    return this.#knownWrong.afterFirst(name, () => this.#tryPassword(asker, name, () => work(proof)));
+    const name = this.#wrongPasswords.cacheKey(proof);
+    return this.#wrongPasswords.afterFirst(name, () => this.#tryPassword(requester, name, () => work(proof)));
   }
 
   async #tryPassword<T>(
-    { identity, method, remoteAddress: address }: Asker,
+    { identity, method, remoteAddress: address }: Requester,
     name: string,
     work: () => Promise<T>,
   ): Promise<T> {
     const { issuer, subject } = identity;
     const attempt: Attempt = { issuer, subject, address };
-    if (this.#knownWrong.has(name)) {
+    if (this.#wrongPasswords.has(name)) {
       // While blocked, all passwords get the same response. Otherwise an old password could be guessed without limit.
       const wait = await this.#throttle.blocked(attempt);
       if (wait > 0) throw tooManyPasswords(wait);
       this.#parts.onWrongPassword?.();
       throw wrongPassword();
     }
-    await this.spend(attempt);
+    await this.countAttempt(attempt);
     try {
       const result = await work();
       await this.#throttle.succeeded(attempt);
       return result;
     } catch (error) {
       if (!(error instanceof CredentialError && error.code === 'WRONG_PASSWORD')) {
-        await this.#throttle.undone(attempt);
+        await this.#throttle.refund(attempt);
         throw error;
       }
       this.#parts.onWrongPassword?.();
@@ -166,7 +170,7 @@ export class Organization {
       this.log.warn({ issuer, subject, address, repeated }, 'password authentication failed');
       const rules = repeated ? ['password', 'repeated'] : ['password'];
       await this.record(this.store, { who: identity, method, rules, result: 'refused' }, 'wrong-password');
-      this.#knownWrong.add(name);
+      this.#wrongPasswords.add(name);
       throw wrongPassword();
     }
   }
@@ -178,7 +182,7 @@ export class Organization {
   }
 
   /** Counts an attempt. @throws RpcError too_many_passwords */
-  async spend(attempt: Attempt): Promise<void> {
+  async countAttempt(attempt: Attempt): Promise<void> {
     const wait = await this.#throttle.take(attempt);
     if (wait > 0) throw tooManyPasswords(wait);
   }
@@ -188,8 +192,8 @@ export class Organization {
   }
 
   /** Refunds an attempt that failed before the secret was checked. */
-  undone(attempt: Attempt): Promise<void> {
-    return this.#throttle.undone(attempt);
+  refund(attempt: Attempt): Promise<void> {
+    return this.#throttle.refund(attempt);
   }
 
   /**
@@ -197,7 +201,7 @@ export class Organization {
    * for the whole organization.
    * @throws RpcError too_many_passwords, wrong_pin, or whatever `work` throws
    */
-  async withPin<T>({ identity, remoteAddress: address }: Asker, work: () => Promise<T>): Promise<T> {
+  async withPin<T>({ identity, remoteAddress: address }: Requester, work: () => Promise<T>): Promise<T> {
     const attempt: Attempt = { issuer: 'PIN', subject: '', address };
     const wait = await this.#pins.take(attempt);
     if (wait > 0) throw tooManyPasswords(wait);
@@ -208,7 +212,7 @@ export class Organization {
     } catch (error) {
       const wrong = error instanceof CredentialError && ['PIN_REFUSED', 'PIN_MISMATCH'].includes(error.code);
       if (!wrong) {
-        await this.#pins.undone(attempt);
+        await this.#pins.refund(attempt);
         throw error;
       }
       const { issuer, subject } = identity;
@@ -241,9 +245,9 @@ export class Organization {
     if (pending === undefined || version !== pending.version || version === active?.version) return kept;
     await this.transaction(async (queries) => {
       await lockOrganization(queries, this.name);
-      const [inForce, begun] = await credentialRows(queries, this.name);
+      const [currentActive, currentPending] = await credentialRows(queries, this.name);
       // Another request has already completed or superseded this PIN change.
-      if (inForce?.version !== active?.version || begun?.sealed !== pending.sealed) return;
+      if (currentActive?.version !== active?.version || currentPending?.sealed !== pending.sealed) return;
       await putCredential(queries, this.name, 'active', pending);
       await deleteOutdatedSessions(queries, this.name, pending.version);
     });
@@ -269,7 +273,7 @@ export class Organization {
 
   /** Builds a credential audit entry stamped with the current time. */
   entry(
-    origin: { who: Who; method: string; rules: readonly string[]; result?: Verdict['result'] },
+    origin: { who: AuditActor; method: string; rules: readonly string[]; result?: Verdict['result'] },
     action: CredentialAction,
     more: Omit<Extract<Purpose, { kind: 'credential' }>, 'kind' | 'action'> = {},
   ): AuditEntry {

@@ -12,7 +12,7 @@ import {
 } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import type { Asker, Organization } from './organization.ts';
+import type { Organization, Requester } from './organization.ts';
 import { conflict } from './refusals.ts';
 import { credentialRows, dropOwnPending, dropPending, lockOrganization, putCredential, resumePending } from './rows.ts';
 import { deleteOutdatedSessions, openSessions, updateSession } from './session-rows.ts';
@@ -27,35 +27,35 @@ export interface PinChange {
 /** @returns the version of the now active credential. @throws RpcError; the old credential stays active */
 export function changePin(
   organization: Organization,
-  asker: Asker,
+  requester: Requester,
   access: Caller['access'],
   { pin, changedAtToken }: PinChange,
 ): Promise<{ version: number }> {
   return organization.guarded(() =>
-    organization.withProof(asker, access, async (proof) => {
+    organization.withProof(requester, access, async (proof) => {
       const [active, interrupted] = await organization.credentials();
-      if (active === undefined) throw notBegun();
-      const work = { organization, asker, proof };
-      if (changedAtToken) return told(work, active, interrupted, pin);
-      if (interrupted === undefined) return change(work, active, await begin(work, active, pin), false);
+      if (active === undefined) throw notInitialized();
+      const context = { organization, asker: requester, proof };
+      if (changedAtToken) return adoptTokenPin(context, active, interrupted, pin);
+      if (interrupted === undefined) return change(context, active, await begin(context, active, pin), false);
       // The token may already have the pending PIN, which is stored nowhere else. Finish that change first.
-      const settled = await resume(work, active, interrupted);
+      const settled = await resume(context, active, interrupted);
       if (pin === undefined && settled !== undefined) return settled;
       const [now] = await organization.credentials();
-      return change(work, now!, await begin(work, now!, pin), false);
+      return change(context, now!, await begin(context, now!, pin), false);
     }),
   );
 }
 
 /** The requester of a PIN change and their proof. */
-interface Work {
+interface ChangeContext {
   organization: Organization;
-  asker: Asker;
+  asker: Requester;
   proof: OpenProof;
 }
 
 /** A pending credential, with its ownership mark from `resumePending`. */
-interface Begun {
+interface PendingChange {
   credential: CredentialRow;
   mark: string;
 }
@@ -64,35 +64,43 @@ interface Begun {
  * Adopts a PIN that was set with the HSM's own tools. The token is not changed, so no pending row is needed. The PIN is
  * tried once, and an earlier pending change is kept until the PIN proves right.
  */
-async function told(
-  { organization, asker, proof }: Work,
+async function adoptTokenPin(
+  { organization, asker: requester, proof }: ChangeContext,
   active: CredentialRow,
   interrupted: CredentialRow | undefined,
   pin: string | undefined,
 ): Promise<{ version: number }> {
   const version = Math.max(active.version, interrupted?.version ?? 0) + 1;
-  const { credential } = await organization.ask({ op: 'prepare-pin', proof, credentials: [active], version, pin });
-  const applied = await organization.withPin(asker, () => apply(organization, proof, [active, credential], true, true));
-  return finish(organization, asker, active, credential, applied);
+  const { credential } = await organization.requestHsm({
+    op: 'prepare-pin',
+    proof,
+    credentials: [active],
+    version,
+    pin,
+  });
+  const applied = await organization.withPin(requester, () =>
+    apply(organization, proof, [active, credential], true, true),
+  );
+  return finish(organization, requester, active, credential, applied);
 }
 
 /** @returns undefined if the token rejects the pending PIN and the change was dropped */
 async function resume(
-  work: Work,
+  context: ChangeContext,
   active: CredentialRow,
   credential: CredentialRow,
 ): Promise<{ version: number } | undefined> {
-  const { organization } = work;
+  const { organization } = context;
   const mark = await organization.transaction((queries) => resumePending(queries, organization.name));
   try {
-    return await change(work, active, { credential, mark: mark ?? '' }, true);
+    return await change(context, active, { credential, mark: mark ?? '' }, true);
   } catch (error) {
     if (error instanceof CredentialError && error.code === 'PIN_CHANGE_REFUSED') return undefined;
     throw error;
   }
 }
 
-const notBegun = () =>
+const notInitialized = () =>
   conflict(
     'not_begun',
     'the signer has not been initialized for this organization',
@@ -101,18 +109,24 @@ const notBegun = () =>
 
 /** Stores the new credential as pending. */
 async function begin(
-  { organization, asker, proof }: Work,
+  { organization, asker: requester, proof }: ChangeContext,
   active: CredentialRow,
   pin: string | undefined,
-): Promise<Begun> {
+): Promise<PendingChange> {
   const version = active.version + 1;
-  const { credential } = await organization.ask({ op: 'prepare-pin', proof, credentials: [active], version, pin });
+  const { credential } = await organization.requestHsm({
+    op: 'prepare-pin',
+    proof,
+    credentials: [active],
+    version,
+    pin,
+  });
   const mark = await organization.transaction(async (queries, record) => {
     await lockOrganization(queries, organization.name);
-    await assertInForce(organization, queries, active);
-    await assertNothingBegun(organization, queries);
+    await assertStillActive(organization, queries, active);
+    await assertNoPendingChange(organization, queries);
     await putCredential(queries, organization.name, 'pending', credential);
-    const { identity: who, method, rules } = asker;
+    const { identity: who, method, rules } = requester;
     await record(organization.entry({ who, method, rules }, 'pin-begin', { version }));
     return resumePending(queries, organization.name);
   });
@@ -120,7 +134,7 @@ async function begin(
 }
 
 /** Refuses to overwrite another request's pending credential, whose PIN may reach the token at any moment. */
-async function assertNothingBegun(organization: Organization, queries: Queries): Promise<void> {
+async function assertNoPendingChange(organization: Organization, queries: Queries): Promise<void> {
   const [, pending] = await credentialRows(queries, organization.name);
   if (pending !== undefined) throw busy();
 }
@@ -128,7 +142,7 @@ async function assertNothingBegun(organization: Organization, queries: Queries):
 const busy = () =>
   conflict('pin_changed', 'another PIN change is in progress', 'Check the result of that change before you retry.');
 
-async function assertInForce(organization: Organization, queries: Queries, active: CredentialRow): Promise<void> {
+async function assertStillActive(organization: Organization, queries: Queries, active: CredentialRow): Promise<void> {
   const [now] = await credentialRows(queries, organization.name);
   if (now?.version !== active.version) throw busy();
 }
@@ -157,9 +171,9 @@ type Applied = CredentialResults['apply-pin'];
 
 /** Changes the PIN on the token, then activates the credential in the database. */
 async function change(
-  { organization, asker, proof }: Work,
+  { organization, asker: requester, proof }: ChangeContext,
   active: CredentialRow,
-  { credential, mark }: Begun,
+  { credential, mark }: PendingChange,
   resumed: boolean,
 ): Promise<{ version: number }> {
   const rows = [active, credential];
@@ -168,11 +182,11 @@ async function change(
     const mayBeChanged = resumed && (code === 'PIN_REFUSED' || code === 'PIN_MISMATCH');
     if (mayBeChanged) return apply(organization, proof, rows, true);
     // After any other error the token may have the new PIN. Both credentials then stay, and logins try both.
-    const no = code !== undefined && (resumed ? unchangedResumed : unchanged).has(code);
-    if (no) await organization.transaction((queries) => dropOwnPending(queries, organization.name, mark));
+    const isUnchanged = code !== undefined && (resumed ? unchangedResumed : unchanged).has(code);
+    if (isUnchanged) await organization.transaction((queries) => dropOwnPending(queries, organization.name, mark));
     throw error;
   });
-  return finish(organization, asker, active, credential, applied);
+  return finish(organization, requester, active, credential, applied);
 }
 
 async function apply(
@@ -183,13 +197,13 @@ async function apply(
   brought = false,
 ): Promise<Applied> {
   const sessions = await openSessions(organization.store, organization.name, organization.now());
-  return organization.ask({ op: 'apply-pin', proof, credentials, sessions, changedAtToken, brought });
+  return organization.requestHsm({ op: 'apply-pin', proof, credentials, sessions, changedAtToken, brought });
 }
 
 /** Activates the new credential and stores the open sessions resealed with it. */
 async function finish(
   organization: Organization,
-  asker: Asker,
+  requester: Requester,
   active: CredentialRow,
   next: CredentialRow,
   { sessions, archive }: Applied,
@@ -197,12 +211,12 @@ async function finish(
   const { version } = next;
   await organization.transaction(async (queries, record) => {
     await lockOrganization(queries, organization.name);
-    await assertInForce(organization, queries, active);
+    await assertStillActive(organization, queries, active);
     await dropPending(queries, organization.name);
     await putCredential(queries, organization.name, 'active', { ...next, archive });
     for (const session of sessions) await updateSession(queries, session);
     await deleteOutdatedSessions(queries, organization.name, version);
-    const { identity: who, method, rules } = asker;
+    const { identity: who, method, rules } = requester;
     await record(organization.entry({ who, method, rules }, 'pin', { version }));
   });
   return { version };

@@ -128,7 +128,7 @@ const pinProblem = (error: CredentialError, reason: string, action: string, http
   );
 
 const ROTATED = 'Open a new session with your password. The PIN may have changed since this session was opened.';
-const AT_THE_TOKEN =
+const PIN_DIFFERS_ACTION =
   "The token's PIN differs from the one stored for the organization. An administrator can set the correct PIN with POST /v1/pin.";
 
 /** Converts any error from unlocking a credential to the gateway's client error. */
@@ -151,7 +151,7 @@ export function toRefusal(error: unknown): RpcError {
     case 'PIN_MISMATCH':
       return pinProblem(error, 'pin_mismatch', ROTATED, 401);
     case 'PIN_REFUSED':
-      return pinProblem(error, 'pin_refused', AT_THE_TOKEN);
+      return pinProblem(error, 'pin_refused', PIN_DIFFERS_ACTION);
     case 'PIN_LOCKED':
       return pinProblem(error, 'pin_locked', "Ask the HSM's security officer to unlock the PIN, then retry.");
     case 'TOKEN_MISMATCH':

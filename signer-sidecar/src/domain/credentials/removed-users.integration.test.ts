@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { TEST_PIN } from '../../../test/credentials/credentials-fixture.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   CHAIN_ID,
   ISSUER,
   makeIssuer,
@@ -22,7 +22,7 @@ import {
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const PASSWORD = 'correct horse battery staple';
 const ADDRESS = `0x${'33'.repeat(20)}`;
@@ -30,33 +30,35 @@ let pki: TestPki;
 let chain: TestChain;
 let token: TestToken;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-const doors: RunningDoor[] = [];
+const gateways: RunningGateway[] = [];
 let session: string;
 const ids: Record<string, string> = {};
 
 /** Every user's JWT has every scope, so that only the signer's own records decide. */
 const jwt = (user: string) => issuer.token(user, 'rpc://*_* signer:admin ledger:read');
 
-async function ask(user: string, route: string, body?: object, headers = {}, at = 0): Promise<Reply> {
+async function request(user: string, route: string, body?: object, headers = {}, at = 0): Promise<Reply> {
   const [method, path] = route.split(' ') as [string, string];
-  return post(doors[at]!.ports.door, pki, body ?? '', { method, path, token: await jwt(user), headers });
+  return post(gateways[at]!.ports.door, pki, body ?? '', { method, path, token: await jwt(user), headers });
 }
 
 const outcome = ({ status, body }: Reply) => body?.reason ?? body?.error?.data?.reason ?? status;
 
 async function enrol(subject: string, role: string): Promise<void> {
-  const invited = await ask(
+  const invited = await request(
     'adele',
     'POST /v1/users',
     { issuer: ISSUER, subject, role },
     { 'quorum-session': session },
   );
   ids[subject] = invited.body.user.id;
-  expect(outcome(await ask(subject, 'POST /v1/enrolments', { code: invited.body.code, password: PASSWORD }))).toBe(201);
+  expect(outcome(await request(subject, 'POST /v1/enrolments', { code: invited.body.code, password: PASSWORD }))).toBe(
+    201,
+  );
 }
 
 async function subscribed(user: string, at: number): Promise<WebSocket> {
-  const socket = new WebSocket(`wss://localhost:${doors[at]!.ports.door}/`, {
+  const socket = new WebSocket(`wss://localhost:${gateways[at]!.ports.door}/`, {
     ca: pki.organization.certificatePem,
     headers: { authorization: `Bearer ${await jwt(user)}` },
   });
@@ -84,20 +86,20 @@ beforeAll(async () => {
       upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
       signer: tokenSigner({ ...token, options: { ...token.options, softhsm } }),
     });
-    doors.push(await startDoor(config, log, { store, ledger: false, hsmTuning: { passwordIterations: 1_000 } }));
+    gateways.push(await startGateway(config, log, { store, ledger: false, hsmTuning: { passwordIterations: 1_000 } }));
   }
-  session = await beginAndOpen(doors[0]!.ports.door, pki, await jwt('adele'), TEST_PIN);
-  ids.adele = (await ask('adele', 'GET /v1/users')).body.users[0].id;
+  session = await bootstrapAndOpenSession(gateways[0]!.ports.door, pki, await jwt('adele'), TEST_PIN);
+  ids.adele = (await request('adele', 'GET /v1/users')).body.users[0].id;
   await enrol('alice', 'user');
   for (const name of ['deleted', 'disabled']) await enrol(name, 'administrator');
-  await ask('adele', `DELETE /v1/users/${ids.deleted}`);
-  await ask('adele', `POST /v1/users/${ids.disabled}/disable`);
+  await request('adele', `DELETE /v1/users/${ids.deleted}`);
+  await request('adele', `POST /v1/users/${ids.disabled}/disable`);
   const invited = { issuer: ISSUER, subject: 'invited', role: 'administrator' };
-  await ask('adele', 'POST /v1/users', invited, { 'quorum-session': session });
+  await request('adele', 'POST /v1/users', invited, { 'quorum-session': session });
 });
 
 afterAll(async () => {
-  await Promise.all(doors.map((door) => door.stop()));
+  await Promise.all(gateways.map((gateway) => gateway.stop()));
   await chain?.stop();
   pki?.remove();
   if (token !== undefined) rmSync(token.directory, { recursive: true, force: true });
@@ -110,7 +112,7 @@ test.each([
   ['alice', 'administrator_required', 'session_invalid'],
   ['disabled', 'user_disabled', 'user_disabled'],
 ])('refuses administration to the user "%s" despite the scope signer:admin', async (user, reason, revocation) => {
-  const before = (await ask('adele', 'GET /v1/users')).body;
+  const before = (await request('adele', 'GET /v1/users')).body;
   for (const route of [
     `POST /v1/users/${ids.disabled}/enable`,
     `POST /v1/users/${ids.alice}/disable`,
@@ -119,23 +121,23 @@ test.each([
     'GET /v1/sessions?all=true',
     'GET /v1/transactions?all=true',
   ]) {
-    expect([route, outcome(await ask(user, route, undefined, {}, 1))]).toEqual([route, reason]);
+    expect([route, outcome(await request(user, route, undefined, {}, 1))]).toEqual([route, reason]);
   }
-  const [{ id }] = (await ask('adele', 'GET /v1/sessions')).body.sessions;
-  expect(outcome(await ask(user, `DELETE /v1/sessions/${id}`))).toBe(revocation);
+  const [{ id }] = (await request('adele', 'GET /v1/sessions')).body.sessions;
+  expect(outcome(await request(user, `DELETE /v1/sessions/${id}`))).toBe(revocation);
   const proof = { 'quorum-password': PASSWORD };
   const unproven = user === 'alice' ? 'administrator_required' : 'wrong_password';
-  expect(outcome(await ask(user, 'POST /v1/pin', {}, proof))).toBe(unproven);
-  expect(outcome(await ask(user, 'POST /v1/users', { issuer: ISSUER, subject: 'new' }, proof))).toBe(unproven);
-  expect((await ask('adele', 'GET /v1/users')).body).toEqual(before);
+  expect(outcome(await request(user, 'POST /v1/pin', {}, proof))).toBe(unproven);
+  expect(outcome(await request(user, 'POST /v1/users', { issuer: ISSUER, subject: 'new' }, proof))).toBe(unproven);
+  expect((await request('adele', 'GET /v1/users')).body).toEqual(before);
 });
 
 test("only an active administrator reads another user's transaction", async () => {
   const from = token.record.keys[0]!.address;
   await chain.rpc('anvil_setBalance', [from, '0xffffffffffffffff']);
   const send = rpc('eth_sendTransaction', [{ from, to: ADDRESS }]);
-  const hash = (await ask('alice', 'POST /', send, { 'quorum-password': PASSWORD })).body.result;
-  const read = async (user: string) => (await ask(user, `GET /v1/transactions/${hash}`)).status;
+  const hash = (await request('alice', 'POST /', send, { 'quorum-password': PASSWORD })).body.result;
+  const read = async (user: string) => (await request(user, `GET /v1/transactions/${hash}`)).status;
   expect(await Promise.all(['alice', 'adele', 'deleted', 'disabled'].map(read))).toEqual([200, 200, 404, 403]);
 });
 
@@ -144,7 +146,7 @@ test("refuses a disabled user's sends and private reads at every gateway, until 
   const closed = Promise.all(sockets.map(async (socket) => (await once(socket, 'close'))[0]));
   const reader = await subscribed('unknown', 1);
   expect(await nextMessage(reader)).toHaveProperty('result');
-  const filter = (await ask('alice', 'POST /', rpc('eth_newFilter', [{}]))).body.result;
+  const filter = (await request('alice', 'POST /', rpc('eth_newFilter', [{}]))).body.result;
   const raw = await Wallet.createRandom().signTransaction({
     to: ADDRESS,
     chainId: CHAIN_ID,
@@ -160,43 +162,43 @@ test("refuses a disabled user's sends and private reads at every gateway, until 
     rpc('eth_getFilterChanges', [filter]),
   ];
   const reasons = async (user: string, at: number) =>
-    (await ask(user, 'POST /', denied, {}, at)).body.map((body: object) => outcome({ body } as Reply));
+    (await request(user, 'POST /', denied, {}, at)).body.map((body: object) => outcome({ body } as Reply));
 
-  await ask('adele', `POST /v1/users/${ids.alice}/disable`);
+  await request('adele', `POST /v1/users/${ids.alice}/disable`);
   expect(await reasons('alice', 0)).toEqual(denied.map(() => 'user_disabled'));
   expect(await closed).toEqual([1008, 1008]);
   expect(await reasons('alice', 1)).toEqual(denied.map(() => 'user_disabled'));
   expect((await nextMessage(await subscribed('alice', 1))).error.data.reason).toBe('user_disabled');
-  expect(outcome(await ask('alice', 'GET /v1/ledger/accounts'))).toBe('user_disabled');
-  expect(outcome(await ask('alice', 'POST /', rpc('eth_chainId')))).toBe(200);
+  expect(outcome(await request('alice', 'GET /v1/ledger/accounts'))).toBe('user_disabled');
+  expect(outcome(await request('alice', 'POST /', rpc('eth_chainId')))).toBe(200);
   expect(await reasons('unknown', 1)).not.toContain('user_disabled');
   expect(reader.readyState).toBe(WebSocket.OPEN);
 
-  await ask('adele', `POST /v1/users/${ids.alice}/enable`);
+  await request('adele', `POST /v1/users/${ids.alice}/enable`);
   expect(await reasons('alice', 0)).not.toContain('user_disabled');
   await expect.poll(() => reasons('alice', 1), { timeout: 30_000 }).not.toContain('user_disabled');
 });
 
 test('answers an h2c upgrade in HTTP/1.1, and accepts a ticket only in a WebSocket handshake', async () => {
   const h2c = { connection: 'Upgrade', upgrade: 'h2c' };
-  expect((await ask('alice', 'POST /', rpc('eth_chainId'), h2c)).body.result).toBe('0x1450a');
-  const { url } = (await ask('alice', 'POST /v1/websocket-tickets')).body;
+  expect((await request('alice', 'POST /', rpc('eth_chainId'), h2c)).body.result).toBe('0x1450a');
+  const { url } = (await request('alice', 'POST /v1/websocket-tickets')).body;
   for (const headers of [h2c, { upgrade: 'websocket' }]) {
     const path = `/${new URL(url).search}`;
-    expect((await post(doors[0]!.ports.door, pki, rpc('eth_chainId'), { path, headers })).status).toBe(401);
+    expect((await post(gateways[0]!.ports.door, pki, rpc('eth_chainId'), { path, headers })).status).toBe(401);
   }
 });
 
 test.each(['DELETE /v1/users/ID?force=true', 'POST /v1/users/ID/disable?force=true'])(
   'after the last administrator ran %s, only init with the PIN restores administration',
   async (route) => {
-    expect((await ask('adele', route.replace('ID', ids.adele!))).status).toBeLessThan(300);
+    expect((await request('adele', route.replace('ID', ids.adele!))).status).toBeLessThan(300);
     for (const user of ['adele', 'unknown']) {
-      expect((await ask(user, `POST /v1/users/${ids.disabled}/enable`)).status).toBe(403);
+      expect((await request(user, `POST /v1/users/${ids.disabled}/enable`)).status).toBe(403);
     }
-    expect(outcome(await ask('unknown', 'GET /v1/users'))).toBe(200);
-    session = await beginAndOpen(doors[0]!.ports.door, pki, await jwt('adele'), TEST_PIN);
-    const { users } = (await ask('adele', 'GET /v1/users')).body as { users: { id: string; subject: string }[] };
+    expect(outcome(await request('unknown', 'GET /v1/users'))).toBe(200);
+    session = await bootstrapAndOpenSession(gateways[0]!.ports.door, pki, await jwt('adele'), TEST_PIN);
+    const { users } = (await request('adele', 'GET /v1/users')).body as { users: { id: string; subject: string }[] };
     ids.adele = users.find(({ subject }) => subject === 'adele')!.id;
     await enrol('alice', 'user');
   },

@@ -2,12 +2,12 @@
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
-  asker,
   ISSUER,
   makeTestOrganization,
+  requester,
   TEST_PIN,
+  TestCredentialServices,
   type TestOrganization,
-  TestSidecar,
 } from '../../../test/credentials/credentials-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { randomSecret } from '../../adapters/sealing/sealing.ts';
@@ -22,34 +22,34 @@ const BLOCKED = 'too_many_passwords';
 
 describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgres'])])('%s database', (kind) => {
   let postgres: TestPostgres | undefined;
-  let world: TestOrganization;
-  let one: TestSidecar;
-  let two: TestSidecar;
+  let env: TestOrganization;
+  let one: TestCredentialServices;
+  let two: TestCredentialServices;
   let skippedMs = 0;
 
   beforeAll(async () => {
     postgres = kind === 'postgres' ? await TestPostgres.start() : undefined;
-    world = await makeTestOrganization(postgres && new PostgresStore(postgres.config, pino({ level: 'silent' })));
+    env = await makeTestOrganization(postgres && new PostgresStore(postgres.config, pino({ level: 'silent' })));
     const start = (node: string) =>
-      TestSidecar.start(world.token, world.store, {
+      TestCredentialServices.start(env.token, env.store, {
         node,
-        directory: `${world.token.directory}/${node}`,
+        directory: `${env.token.directory}/${node}`,
         throttle: defaultThrottle,
         now: () => Date.now() + skippedMs,
       });
     [one, two] = await Promise.all([start('one'), start('two')]);
-    await one.users.bootstrap(asker('admin'), TEST_PIN, RIGHT);
+    await one.users.bootstrap(requester('admin'), TEST_PIN, RIGHT);
   });
   afterAll(async () => {
     await Promise.all([one?.stop(), two?.stop()]);
-    await world?.remove();
+    await env?.remove();
     await postgres?.stop();
   });
 
   async function enrol(subject: string, password = RIGHT): Promise<{ id: string; code: string }> {
     const invited = { issuer: ISSUER, subject, role: 'user' as const, seconds: 600 };
-    const { code, user } = await one.users.invite(asker('admin'), { kind: 'password', password: RIGHT }, invited);
-    await one.users.enrol(asker(subject), code, password);
+    const { code, user } = await one.users.invite(requester('admin'), { kind: 'password', password: RIGHT }, invited);
+    await one.users.enrol(requester(subject), code, password);
     return { id: user.user.id, code };
   }
 
@@ -58,15 +58,15 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
       () => 'opened',
       (error: RpcError) => error.data.reason,
     );
-  const open = (at: TestSidecar, subject: string, password: string) =>
-    outcome(at.sessions.open(asker(subject), password));
+  const open = (at: TestCredentialServices, subject: string, password: string) =>
+    outcome(at.sessions.open(requester(subject), password));
   const derivations = () => one.derivations() + two.derivations();
   const expireMemory = () => (skippedMs += 16 * 60_000);
-  const unblock = () => world.store.query('UPDATE credential_failures SET blocked_until = NULL');
+  const unblock = () => env.store.query('UPDATE credential_failures SET blocked_until = NULL');
 
   it('does not lock out a user who repeats the old password, and derives its key once per gateway', async () => {
     await enrol('ada', OLD);
-    await one.users.changePassword(asker('ada'), OLD, RIGHT);
+    await one.users.changePassword(requester('ada'), OLD, RIGHT);
     const [derived, logins] = [derivations(), one.logins() + two.logins()];
     for (let round = 0; round < 60; round += 1) {
       for (const at of [one, two]) expect(await open(at, 'ada', OLD)).toBe(WRONG);
@@ -89,7 +89,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
       for (const password of [OLD, `${OLD} too`]) expect(await open(one, 'cy', password)).toBe(WRONG);
       expireMemory();
     }
-    const rows = await world.store.query<{ entry: string }>('SELECT entry FROM audit');
+    const rows = await env.store.query<{ entry: string }>('SELECT entry FROM audit');
     const entries = rows.map(({ entry }) => JSON.parse(entry));
     const wrong = entries.filter(({ who, purpose }) => who.subject === 'cy' && purpose.action === 'wrong-password');
     expect(wrong).toHaveLength(16);
@@ -117,17 +117,17 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await open(two, 'di', RIGHT)).toBe(WRONG);
     const { id } = await enrol('di');
     expect(await open(two, 'di', RIGHT)).toBe('opened');
-    await one.users.setState(asker('admin'), id, 'disable', false);
+    await one.users.setState(requester('admin'), id, 'disable', false);
     expect(await open(two, 'di', RIGHT)).toBe(WRONG);
-    await one.users.setState(asker('admin'), id, 'enable', false);
+    await one.users.setState(requester('admin'), id, 'enable', false);
     expect(await open(two, 'di', OLD)).toBe(WRONG);
-    await one.users.changePassword(asker('di'), RIGHT, OLD);
+    await one.users.changePassword(requester('di'), RIGHT, OLD);
     expect(await open(two, 'di', OLD)).toBe('opened');
   });
 
   it('throttles guessed invitation codes, but not repeats of a used code', async () => {
     const { code } = await enrol('ed');
-    const redeem = (tried: string) => outcome(two.users.enrol(asker('ed'), tried, RIGHT));
+    const redeem = (tried: string) => outcome(two.users.enrol(requester('ed'), tried, RIGHT));
     for (let round = 0; round < 10; round += 1) expect(await redeem(code)).toBe('invitation_invalid');
     expect(await open(one, 'ed', RIGHT)).toBe('opened');
     for (let guess = 0; guess < defaultThrottle.free.user; guess += 1) await redeem(randomSecret());
@@ -137,7 +137,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
   it('stores different fingerprints of one password for different users, and does not log them', async () => {
     await enrol('fay');
     for (const subject of ['fay', 'gus']) await open(one, subject, OLD);
-    const rows = await world.store.query<{ stored: string }>(
+    const rows = await env.store.query<{ stored: string }>(
       `SELECT unnest(fingerprints) AS stored FROM credential_failures WHERE key ~ '"(fay|gus)"'`,
     );
     expect(new Set(rows.map(({ stored }) => stored)).size).toBe(2);

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { invalidParams } from '../../base/errors.ts';
 import type { RestRequest } from '../../base/rest-route.ts';
-import type { Asker } from './organization.ts';
+import type { Requester } from './organization.ts';
 
 /** Scope that every user who may sign has. */
 export const USER_SCOPE = 'rpc://eth_accounts';
@@ -24,7 +24,7 @@ export const flagSchema = (description: string) => z.enum(['true', 'false']).def
 export const hasFlag = (request: RestRequest, name: string) => request.query.get(name) === 'true';
 
 /** @param method the route's name in the audit log */
-export function requesterOf(method: string, { caller, remoteAddress }: RestRequest): Asker {
+export function requesterOf(method: string, { caller, remoteAddress }: RestRequest): Requester {
   return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
 }
 

@@ -1,5 +1,5 @@
 /** Tests whether the service login can sign for an account. It needs the service PIN only, and never stops signing. */
-import type { SeparationSeen } from '@quorum-operator/common/contracts/status.ts';
+import type { SeparationObservation } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { ServiceHsm } from '../../adapters/hsm/types.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -21,7 +21,7 @@ export interface SeparationParts {
 
 export class SeparationWatch {
   readonly #parts: SeparationParts;
-  #latest: SeparationSeen = { state: 'unchecked', problem: 'the service token is not logged in' };
+  #latest: SeparationObservation = { state: 'unchecked', problem: 'the service token is not logged in' };
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
 
@@ -29,12 +29,12 @@ export class SeparationWatch {
     this.#parts = parts;
   }
 
-  latest(): SeparationSeen {
+  latest(): SeparationObservation {
     return this.#latest;
   }
 
   start(): void {
-    void this.#turn();
+    void this.#poll();
   }
 
   stop(): void {
@@ -42,9 +42,9 @@ export class SeparationWatch {
     clearTimeout(this.#timer);
   }
 
-  async #turn(): Promise<void> {
+  async #poll(): Promise<void> {
     const pause = this.#parts.service.ready() ? await this.#check() : NOT_READY_MS;
-    if (!this.#stopped) this.#timer = setTimeout(() => void this.#turn(), pause).unref();
+    if (!this.#stopped) this.#timer = setTimeout(() => void this.#poll(), pause).unref();
   }
 
   /** @returns milliseconds until the next check */

@@ -15,7 +15,7 @@ import {
   time,
   USER_SCOPE,
 } from './route-shared.ts';
-import type { SessionSeen } from './session-rows.ts';
+import type { SessionSummary } from './session-rows.ts';
 import type { Sessions } from './sessions.ts';
 
 const newSessionSchema = z
@@ -44,7 +44,7 @@ const sessionJson = ({
   node,
   createdAt,
   expiresAt,
-}: SessionSeen): z.output<typeof sessionSchema> => ({
+}: SessionSummary): z.output<typeof sessionSchema> => ({
   id,
   issuer,
   subject,

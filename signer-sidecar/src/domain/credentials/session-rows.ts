@@ -53,9 +53,9 @@ export async function openSessions(queries: Queries, organization: string, now: 
 }
 
 /** Filters the given IDs to unexpired sessions and active users. Each user maps to the salt of their wrapped key. */
-export async function stillGood(
+export async function validGrants(
   queries: Queries,
-  asked: { sessions: string[]; users: string[] },
+  ids: { sessions: string[]; users: string[] },
   now: number,
 ): Promise<{ sessions: Set<string>; users: Map<string, string> }> {
   const rows = await queries.query<{ id: string; salt: string | null }>(
@@ -63,7 +63,7 @@ export async function stillGood(
        WHERE s.id = ANY($1::uuid[]) AND s.expires_ms > $3 AND u.state = 'active'
      UNION ALL SELECT u.id, w.salt FROM users u JOIN wrapped_keys w ON w.user_id = u.id
        WHERE u.id = ANY($2::uuid[]) AND u.state = 'active'`,
-    [asked.sessions, asked.users, now],
+    [ids.sessions, ids.users, now],
   );
   return {
     sessions: new Set(rows.filter(({ salt }) => salt === null).map(({ id }) => id)),
@@ -103,7 +103,7 @@ export async function updateSession(queries: Queries, { id, sealed, credentialVe
 }
 
 /** Deletes expired sessions and invitations. */
-export async function forgetExpired(queries: Queries, now: number): Promise<void> {
+export async function deleteExpired(queries: Queries, now: number): Promise<void> {
   await queries.query('DELETE FROM sessions WHERE expires_ms <= $1', [now]);
   await queries.query('DELETE FROM invitations WHERE expires_ms <= $1', [now]);
 }
@@ -123,7 +123,7 @@ export async function deleteOutdatedSessions(queries: Queries, organization: str
 }
 
 /** An open session as listed to its user and to administrators. */
-export interface SessionSeen {
+export interface SessionSummary {
   readonly id: string;
   readonly userId: string;
   readonly issuer: string;
@@ -154,7 +154,7 @@ export async function listSessions(
   organization: string,
   userId: string | undefined,
   now: number,
-): Promise<SessionSeen[]> {
+): Promise<SessionSummary[]> {
   const rows = await queries.query<{
     id: string;
     user_id: string;

@@ -3,15 +3,15 @@ import { randomUUID } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { SessionRow, WrapRow } from '../../adapters/sealing/types.ts';
 import type { Access } from './access.ts';
-import type { Asker, Organization } from './organization.ts';
+import type { Organization, Requester } from './organization.ts';
 import { conflict, sessionInvalid, userDisabled } from './refusals.ts';
 import { findUser, findWrap, lockOrganization } from './rows.ts';
 import {
+  deleteExpired,
   deleteSessions,
-  forgetExpired,
   insertSession,
   listSessions,
-  type SessionSeen,
+  type SessionSummary,
   sessionExists,
 } from './session-rows.ts';
 
@@ -43,18 +43,18 @@ export class Sessions {
    * @param seconds requested lifetime, capped at `limits.maxSeconds`
    * @throws RpcError wrong_password, too_many_passwords, hsm_unavailable and others
    */
-  open(asker: Asker, password: string, seconds?: number): Promise<OpenedSession> {
+  open(requester: Requester, password: string, seconds?: number): Promise<OpenedSession> {
     const organization = this.#organization;
     return organization.guarded(() =>
-      organization.withPassword(asker, password, async (proof) => {
+      organization.withPassword(requester, password, async (proof) => {
         if (proof.kind !== 'password') throw sessionInvalid();
         const credentials = await organization.credentials();
         const life = Math.min(seconds ?? this.limits.defaultSeconds, this.limits.maxSeconds);
         const wanted = { id: randomUUID(), expiresAt: organization.now() + life * 1000 };
-        const made = await organization.ask({ op: 'create-session', proof, credentials, session: wanted });
-        const { session, secret } = made;
+        const created = await organization.requestHsm({ op: 'create-session', proof, credentials, session: wanted });
+        const { session, secret } = created;
         try {
-          await this.#store(asker, secret, session, await organization.settle(proof, credentials, made));
+          await this.#store(requester, secret, session, await organization.settle(proof, credentials, created));
         } catch (error) {
           organization.hsm.release(session.id);
           throw error;
@@ -65,11 +65,11 @@ export class Sessions {
   }
 
   /** @param wrap the wrapped key of the password that opened the session */
-  async #store(asker: Asker, secret: string, session: SessionRow, wrap: WrapRow): Promise<void> {
+  async #store(requester: Requester, secret: string, session: SessionRow, wrap: WrapRow): Promise<void> {
     const organization = this.#organization;
     await organization.forgetAttempts();
     await organization.transaction(async (queries, record) => {
-      await forgetExpired(queries, organization.now());
+      await deleteExpired(queries, organization.now());
       // Without the lock, a concurrent PIN change would not reseal this session.
       await lockOrganization(queries, organization.name);
       const [active] = await queries.query<{ version: number }>(
@@ -84,32 +84,33 @@ export class Sessions {
         throw conflict('password_changed', 'the password has just been changed', 'Open the session again.');
       }
       await insertSession(queries, secretHash('session', secret), session, organization.node);
-      const { identity: who, method, rules } = asker;
+      const { identity: who, method, rules } = requester;
       await record(organization.entry({ who, method, rules }, 'session-open', { session: session.id }));
     });
   }
 
   /** Closes the session with this secret. @throws RpcError session_invalid */
-  close(asker: Asker, secret: string): Promise<void> {
+  close(requester: Requester, secret: string): Promise<void> {
     return this.#organization.guarded(async () => {
-      const { session } = await this.#organization.sessionProof(asker.identity, secret);
-      await this.#end(asker, session.id);
+      const { session } = await this.#organization.sessionProof(requester.identity, secret);
+      await this.#end(requester, session.id);
     });
   }
 
   /** Revokes one of the caller's sessions by ID, or any user's session if `anyUser` is set. */
-  revoke(asker: Asker, id: string, anybodys: boolean): Promise<void> {
+  revoke(requester: Requester, id: string, anyUser: boolean): Promise<void> {
     return this.#organization.guarded(async () => {
       const { store, name } = this.#organization;
-      const user = await findUser(store, name, asker.identity);
+      const user = await findUser(store, name, requester.identity);
       if (user?.state === 'disabled') throw userDisabled();
-      const his = anybodys || user !== undefined;
-      if (!his || !(await sessionExists(store, name, id, anybodys ? undefined : user?.user.id))) throw sessionInvalid();
-      await this.#end(asker, id);
+      const mayRevoke = anyUser || user !== undefined;
+      if (!mayRevoke || !(await sessionExists(store, name, id, anyUser ? undefined : user?.user.id)))
+        throw sessionInvalid();
+      await this.#end(requester, id);
     });
   }
 
-  async #end({ identity: who, method, rules }: Asker, id: string): Promise<void> {
+  async #end({ identity: who, method, rules }: Requester, id: string): Promise<void> {
     const organization = this.#organization;
     await organization.transaction(async (queries, record) => {
       await deleteSessions(queries, 'id', id);
@@ -119,7 +120,7 @@ export class Sessions {
   }
 
   /** Lists the caller's open sessions, or those of all users if `all` is set. */
-  list({ identity }: Asker, all: boolean): Promise<SessionSeen[]> {
+  list({ identity }: Requester, all: boolean): Promise<SessionSummary[]> {
     return this.#organization.guarded(async () => {
       const { store, name, now } = this.#organization;
       if (all) return listSessions(store, name, undefined, now());

@@ -68,10 +68,10 @@ it('records a refusal even if the database clock cannot order it after the attem
 });
 
 it('records a refusal after a one-hour database outage and blocks further attempts', async () => {
-  let away = true;
-  const leaving: Queries = {
+  let databaseDown = true;
+  const flakyStore: Queries = {
     query: (sql, parameters) =>
-      away ? Promise.reject(new StoreUnavailableError('away')) : store.query(sql, parameters),
+      databaseDown ? Promise.reject(new StoreUnavailableError('away')) : store.query(sql, parameters),
   };
   const now = performance.now();
   const clock = vi
@@ -79,9 +79,9 @@ it('records a refusal after a one-hour database outage and blocks further attemp
     .mockReturnValueOnce(now)
     .mockReturnValue(now + 3_600_000);
   try {
-    const written = new SharedPinMemory(leaving, () => KEY).tried(PIN, true);
+    const written = new SharedPinMemory(flakyStore, () => KEY).tried(PIN, true);
     await new Promise((resolve) => setTimeout(resolve, 100));
-    away = false;
+    databaseDown = false;
     await written;
   } finally {
     clock.mockRestore();

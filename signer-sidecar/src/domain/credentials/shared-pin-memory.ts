@@ -11,9 +11,9 @@ import type { Queries } from '../../adapters/store/store.ts';
 /** A gateway that neither reports a result nor renews its claim for this long is presumed dead. */
 const LOGIN_SECONDS = 15;
 /** Maximum wait for another gateway's login. Shorter than the gateway's timeout for the HSM process. */
-const PATIENCE_MS = 20_000;
+const CLAIM_TIMEOUT_MS = 20_000;
 /** Maximum wait for an unavailable database. The HSM process must still log in before its startup timeout. */
-const AWAY_MS = 10_000;
+const DATABASE_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 50;
 const RECORD_PAUSE_MS = 1_000;
 /** In seconds. */
@@ -21,7 +21,7 @@ const NEVER = 1e12;
 /**
  * Tolerance in seconds. The embedded database has millisecond precision, so a refusal can seem to precede its attempt.
  */
-const SAME_TIME = 0.05;
+const CLOCK_TOLERANCE_SECONDS = 0.05;
 
 export class SharedPinMemory implements PinMemory {
   readonly #queries: Queries;
@@ -40,35 +40,35 @@ export class SharedPinMemory implements PinMemory {
   }
 
   /** Lets one gateway at a time try a PIN, so that concurrent logins with a wrong PIN cost a single attempt. */
-  async mayTry(pin: string, brought: boolean): Promise<boolean> {
+  async mayTry(pin: string, userSupplied: boolean): Promise<boolean> {
     const name = this.#nameOf(pin);
     for (const since = performance.now(); ; await sleep(PAUSE_MS)) {
       const waited = performance.now() - since;
       try {
-        const taken = await this.#take(name, brought);
+        const taken = await this.#take(name, userSupplied);
         if (taken !== undefined) return taken;
       } catch (error) {
-        if (waited > AWAY_MS) throw error;
+        if (waited > DATABASE_TIMEOUT_MS) throw error;
       }
-      if (waited > PATIENCE_MS)
+      if (waited > CLAIM_TIMEOUT_MS)
         throw new Error('timed out waiting for another gateway to finish logging in with the same PIN');
     }
   }
 
   /** @returns whether the PIN may be tried, or undefined while another gateway is trying it */
-  async #take(name: string, brought: boolean): Promise<boolean | undefined> {
+  async #take(name: string, userSupplied: boolean): Promise<boolean | undefined> {
     const taken = await this.#queries.query(
       `INSERT INTO pin_logins AS p (pin, refused, at) VALUES ($1, false, clock_timestamp())
        ON CONFLICT (pin) DO UPDATE SET refused = false, at = clock_timestamp()
          WHERE extract(epoch FROM clock_timestamp() - p.at) > CASE WHEN p.refused THEN $2::float8 ELSE ${LOGIN_SECONDS} END
        RETURNING pin`,
-      [name, brought ? -1 : Math.min(this.#forgetSeconds, NEVER)],
+      [name, userSupplied ? -1 : Math.min(this.#forgetSeconds, NEVER)],
     );
     if (taken.length > 0) return true;
     const [row] = await this.#queries.query<{ refused: boolean }>('SELECT refused FROM pin_logins WHERE pin = $1', [
       name,
     ]);
-    return row?.refused === true && !brought ? false : undefined;
+    return row?.refused === true && !userSupplied ? false : undefined;
   }
 
   async renew(pin: string): Promise<boolean> {
@@ -103,7 +103,7 @@ export class SharedPinMemory implements PinMemory {
       `INSERT INTO pin_logins AS p (pin, refused, at)
          VALUES ($1, true, clock_timestamp() - make_interval(secs => $2::float8))
        ON CONFLICT (pin) DO UPDATE SET refused = true, at = excluded.at
-         WHERE p.at <= excluded.at + make_interval(secs => ${SAME_TIME})`,
+         WHERE p.at <= excluded.at + make_interval(secs => ${CLOCK_TOLERANCE_SECONDS})`,
       [name, secondsAgo],
     );
   }

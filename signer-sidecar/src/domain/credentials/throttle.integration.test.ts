@@ -41,7 +41,7 @@ it('does not block an address for occasional failures of many users', async () =
 
 it('does not block an address when one user repeatedly fails and then succeeds', async () => {
   for (let round = 0; round < 20; round += 1) {
-    for (let slip = 0; slip < 2; slip += 1) expect(await throttle.take(attempt('mallory'))).toBe(0);
+    for (let failure = 0; failure < 2; failure += 1) expect(await throttle.take(attempt('mallory'))).toBe(0);
     expect(await throttle.take(attempt('mallory'))).toBe(0);
     await throttle.succeeded(attempt('mallory'));
   }

@@ -71,7 +71,7 @@ export class Throttle {
     const address = await this.#take(addressKey(this.#organization, attempt), free.address, forgiveSeconds);
     if (address > 0) return address;
     const user = await this.#take(userKey(this.#organization, attempt), free.user, NEVER);
-    if (user > 0) await this.#giveBack(addressKey(this.#organization, attempt), free.address);
+    if (user > 0) await this.#decrement(addressKey(this.#organization, attempt), free.address);
     return user;
   }
 
@@ -116,8 +116,8 @@ export class Throttle {
       [userKey(this.#organization, attempt)],
     );
     // No row means that a concurrent success of the same user has already refunded this attempt.
-    const his = Number(row?.failures ?? 0);
-    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address, his);
+    const userFailures = Number(row?.failures ?? 0);
+    await this.#decrement(addressKey(this.#organization, attempt), this.#options.free.address, userFailures);
   }
 
   /** @returns the delay that `take` would return, in seconds, or 0. Counts nothing. */
@@ -149,17 +149,17 @@ export class Throttle {
       parameters,
     );
     if (repeated.length === 0) return 'new';
-    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
+    await this.#decrement(addressKey(this.#organization, attempt), this.#options.free.address);
     return 'repeated';
   }
 
   /** Refunds an attempt that failed before the password was checked. */
-  async undone(attempt: Attempt): Promise<void> {
-    await this.#giveBack(userKey(this.#organization, attempt), this.#options.free.user);
-    await this.#giveBack(addressKey(this.#organization, attempt), this.#options.free.address);
+  async refund(attempt: Attempt): Promise<void> {
+    await this.#decrement(userKey(this.#organization, attempt), this.#options.free.user);
+    await this.#decrement(addressKey(this.#organization, attempt), this.#options.free.address);
   }
 
-  async #giveBack(key: string, free: number, attempts = 1): Promise<void> {
+  async #decrement(key: string, free: number, attempts = 1): Promise<void> {
     await this.#queries.query(
       `UPDATE credential_failures SET failures = greatest(0, failures - $3::integer),
          blocked_until = CASE WHEN failures - $3::integer < $2 THEN NULL ELSE blocked_until END WHERE key = $1`,

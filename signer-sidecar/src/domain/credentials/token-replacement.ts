@@ -57,12 +57,17 @@ export class TokenReplacement {
   /** Passes a request to the HSM process. @throws CredentialError TOKEN_MISMATCH when the token lacks an account key */
   async credential<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
     const { hsm } = this.#parts;
-    const asked = request as CredentialRequest;
-    const holdId = holdOf(asked);
+    const anyRequest = request as CredentialRequest;
+    const holdId = holdOf(anyRequest);
     if (holdId === undefined || (await this.#isProven())) return hsm.credential(request);
-    if (asked.op === 'apply-pin' && !asked.changedAtToken) {
+    if (anyRequest.op === 'apply-pin' && !anyRequest.changedAtToken) {
       const hold = { id: HOLD.id, until: Date.now() + HOLD.ms };
-      await this.credential({ op: 'open', proof: asked.proof, credentials: asked.credentials.slice(0, 1), hold });
+      await this.credential({
+        op: 'open',
+        proof: anyRequest.proof,
+        credentials: anyRequest.credentials.slice(0, 1),
+        hold,
+      });
       return hsm.credential(request).finally(() => hsm.release(HOLD.id));
     }
     const result = await hsm.credential(request);

@@ -5,7 +5,7 @@ import { CredentialError, type UserRef, type UserRole } from '../../adapters/sea
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Access } from './access.ts';
-import type { Asker, Organization } from './organization.ts';
+import type { Organization, Requester } from './organization.ts';
 import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
 import {
   activeAdministrators,
@@ -54,7 +54,7 @@ export class Users {
    * Enrolls the caller as the first administrator, trying the PIN on the token once. Also recovers an organization that
    * has lost its last administrator; all other users must then be invited again.
    */
-  bootstrap(asker: Asker, pin: string, password: string): Promise<UserRecord> {
+  bootstrap(requester: Requester, pin: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const { store, name } = organization;
@@ -63,21 +63,21 @@ export class Users {
         'SELECT key_version FROM organizations WHERE name = $1',
         [name],
       );
-      const known = await findUser(store, name, asker.identity);
+      const known = await findUser(store, name, requester.identity);
       const keyVersion = (row?.key_version ?? 0) + 1;
       const version = Math.max(0, ...(await organization.credentials()).map((each) => each.version)) + 1;
-      const { issuer, subject } = asker.identity;
+      const { issuer, subject } = requester.identity;
       const id = known?.user.id ?? randomUUID();
       const user: UserRef = { organization: name, id, issuer, subject, role: 'administrator' };
-      const made = await organization.withPin(asker, () =>
-        organization.ask({ op: 'bootstrap', user, pin, password, keyVersion, version, brought: true }),
+      const created = await organization.withPin(requester, () =>
+        organization.requestHsm({ op: 'bootstrap', user, pin, password, keyVersion, version, brought: true }),
       );
       await organization.transaction(async (queries, record) => {
         const before = await lockOrganization(queries, name);
-        if ((before ?? 0) + 1 !== keyVersion) throw begun();
+        if ((before ?? 0) + 1 !== keyVersion) throw alreadyInitialized();
         await setOrganization(queries, name, keyVersion);
         await dropPending(queries, name);
-        await putCredential(queries, name, 'active', made.credential);
+        await putCredential(queries, name, 'active', created.credential);
         // The old organization key is gone, so its wrapped keys, sessions and invitations are useless.
         await queries.query(
           `UPDATE users SET state = 'invited', changed_at = now() WHERE organization = $1 AND state = 'active'`,
@@ -91,8 +91,8 @@ export class Users {
         }
         if (known === undefined) await insertUser(queries, user, 'active');
         else await setUser(queries, id, 'administrator', 'active');
-        await putWrap(queries, id, made.wrap);
-        const { identity: who, method, rules } = asker;
+        await putWrap(queries, id, created.wrap);
+        const { identity: who, method, rules } = requester;
         await record(organization.entry({ who, method, rules }, 'bootstrap', { version }));
       });
       await this.#onStateChange?.();
@@ -102,7 +102,7 @@ export class Users {
 
   async #assertNoAdministrator(): Promise<void> {
     const { store, name } = this.#organization;
-    if ((await activeAdministrators(store, name)).length > 0) throw begun();
+    if ((await activeAdministrators(store, name)).length > 0) throw alreadyInitialized();
   }
 
   /**
@@ -110,7 +110,7 @@ export class Users {
    * @throws RpcError administrator_required
    */
   invite(
-    asker: Asker,
+    requester: Requester,
     access: Caller['access'],
     invited: { issuer: string; subject: string; role: UserRole; seconds: number },
   ): Promise<{ code: string; user: UserRecord; expiresAt: number }> {
@@ -128,14 +128,14 @@ export class Users {
       }
       const invitee: UserRef = { organization: name, id: known?.user.id ?? randomUUID(), issuer, subject, role };
       const expiresAt = organization.now() + invited.seconds * 1000;
-      const { code, invitation } = await organization.withProof(asker, access, (proof) =>
-        organization.ask({ op: 'invite', proof, invitee, expiresAt }),
+      const { code, invitation } = await organization.withProof(requester, access, (proof) =>
+        organization.requestHsm({ op: 'invite', proof, invitee, expiresAt }),
       );
       await organization.transaction(async (queries, record) => {
         await lockOrganization(queries, name);
         if (known === undefined) await insertUser(queries, invitee, 'invited');
         await putInvitation(queries, invitee, secretHash('invitation', code), invitation);
-        const { identity: who, method, rules } = asker;
+        const { identity: who, method, rules } = requester;
         await record(organization.entry({ who, method, rules }, 'invite', { user: { issuer, subject }, role }));
       });
       return { code, user: await this.#user(invitee.id), expiresAt };
@@ -143,17 +143,17 @@ export class Users {
   }
 
   /** Redeems the caller's invitation and sets their password. @throws RpcError invitation_invalid */
-  enrol(asker: Asker, code: string, password: string): Promise<UserRecord> {
+  enrol(requester: Requester, code: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
-      const { identity, remoteAddress: address, method, rules } = asker;
+      const { identity, remoteAddress: address, method, rules } = requester;
       const { issuer, subject } = identity;
       const attempt = { issuer, subject, address };
-      await organization.spend(attempt);
+      await organization.countAttempt(attempt);
       const codeHash = secretHash('invitation', code);
       const found = await findInvitation(organization.store, organization.name, codeHash);
-      const his = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
-      if (found === undefined || !his) {
+      const isInvitee = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
+      if (found === undefined || !isInvitee) {
         const origin = { who: identity, method, rules, result: 'refused' as const };
         const isNew = (await organization.failed(attempt, codeHash)) === 'new';
         if (isNew) await organization.record(organization.store, origin, 'enrol');
@@ -161,11 +161,11 @@ export class Users {
       }
       const { user, invitation } = found;
       const { wrap } = await organization
-        .ask({ op: 'redeem', user, invitation, code, password })
+        .requestHsm({ op: 'redeem', user, invitation, code, password })
         .catch(async (error: unknown) => {
           // A busy thread pool or HSM process does not mean that the code is wrong.
           if (!(error instanceof CredentialError && error.code === 'INVITATION_INVALID')) {
-            await organization.undone(attempt);
+            await organization.refund(attempt);
           }
           throw error;
         });
@@ -190,17 +190,17 @@ export class Users {
   }
 
   /** Rewraps the organization key and revokes the caller's sessions. @throws RpcError wrong_password */
-  changePassword(asker: Asker, password: string, newPassword: string): Promise<void> {
+  changePassword(requester: Requester, password: string, newPassword: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
-      const user = await organization.withPassword(asker, password, async (proof) => {
+      const user = await organization.withPassword(requester, password, async (proof) => {
         if (proof.kind !== 'password') throw sessionInvalid();
-        const { wrap } = await organization.ask({ op: 'change-password', proof, newPassword });
+        const { wrap } = await organization.requestHsm({ op: 'change-password', proof, newPassword });
         await organization.transaction(async (queries, record) => {
           await lockOrganization(queries, organization.name);
           if (!(await replaceWrap(queries, proof.user.id, proof.wrap!.salt, wrap))) throw changedMeanwhile();
           await deleteSessions(queries, 'user_id', proof.user.id);
-          const { identity: who, method, rules } = asker;
+          const { identity: who, method, rules } = requester;
           await record(organization.entry({ who, method, rules }, 'password'));
         });
         return proof.user;
@@ -210,8 +210,8 @@ export class Users {
   }
 
   /** Disabling revokes the user's sessions immediately. The password stays valid for when the user is enabled again. */
-  setState(asker: Asker, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
-    return this.#change(asker, id, action, async (queries, record, found) => {
+  setState(requester: Requester, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
+    return this.#change(requester, id, action, async (queries, record, found) => {
       if (action === 'disable') {
         if (!force) await this.#assertNotLast(queries, id);
         await deleteSessions(queries, 'user_id', id);
@@ -224,8 +224,8 @@ export class Users {
   }
 
   /** Deletes a user together with their wrapped key. */
-  async remove(asker: Asker, id: string, force: boolean): Promise<void> {
-    await this.#change(asker, id, 'delete', async (queries, record, found) => {
+  async remove(requester: Requester, id: string, force: boolean): Promise<void> {
+    await this.#change(requester, id, 'delete', async (queries, record, found) => {
       if (!force) await this.#assertNotLast(queries, id);
       await deleteUser(queries, id);
       await record();
@@ -234,7 +234,7 @@ export class Users {
   }
 
   #change(
-    { identity: who, method, rules }: Asker,
+    { identity: who, method, rules }: Requester,
     id: string,
     action: 'disable' | 'enable' | 'delete',
     work: (queries: Queries, record: () => Promise<void>, found: UserRecord) => Promise<UserRecord>,
@@ -285,7 +285,7 @@ const changedMeanwhile = () =>
     'Retry with the current password.',
   );
 
-const begun = () =>
+const alreadyInitialized = () =>
   conflict(
     'has_administrator',
     'the organization already has an administrator',

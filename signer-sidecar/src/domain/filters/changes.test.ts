@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CallPasser } from '../../adapters/geth/upstream.ts';
+import type { CallForwarder } from '../../adapters/geth/upstream.ts';
 import { answerTooLarge, tooLargeForNode } from '../../base/errors.ts';
 import { success } from '../../base/jsonrpc.ts';
 import { commonLogs, newBlocks, newLogs, newTransactions } from './changes.ts';
@@ -8,7 +8,7 @@ import { FILTER_LIMITS } from './filter.ts';
 import { MemoryFilterStore } from './memory-store.ts';
 
 /** Stand-in for a node that accepts at most `maxBatch` calls per batch. */
-function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100): CallPasser {
+function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100): CallForwarder {
   return {
     pass: () => expect.unreachable(),
     passBatch: async (calls) => {

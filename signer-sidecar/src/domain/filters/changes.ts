@@ -2,7 +2,7 @@
  * Reads a filter's undelivered changes from one node. Blocks are final, so all nodes return the same changes for the
  * same blocks, and a node that is behind the filter returns none.
  */
-import { type CallPasser, isTooMuch, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type Criteria, logQuery, quantity } from './criteria.ts';
 import { FILTER_LIMITS, type Progress } from './filter.ts';
 
@@ -28,7 +28,11 @@ const MAX_HASHES = 50_000;
 const MAX_POOLED = 8_192;
 
 /** Calls `method` once per parameter list. Unlike `ChainClient.call`, it limits the response size. @throws RpcError */
-export async function results<Result>(node: CallPasser, method: string, paramsOfCalls: unknown[][]): Promise<Result[]> {
+export async function results<Result>(
+  node: CallForwarder,
+  method: string,
+  paramsOfCalls: unknown[][],
+): Promise<Result[]> {
   const responses = await node.passBatch(paramsOfCalls.map((params, id) => ({ id, method, params })));
   return responses.map((response) => {
     if ('error' in response) throw new UpstreamRpcError(method, response.error);
@@ -38,7 +42,7 @@ export async function results<Result>(node: CallPasser, method: string, paramsOf
 
 /** Like `results`, for any number of calls. Halves the batch size until the node accepts it. */
 async function inBatches<Result>(
-  node: CallPasser,
+  node: CallForwarder,
   method: string,
   calls: unknown[][],
   size = BATCH,
@@ -49,17 +53,17 @@ async function inBatches<Result>(
       all.push(...(await results<Result>(node, method, calls.slice(all.length, all.length + size))));
     return all;
   } catch (error) {
-    if (!isTooMuch(error) || size === 1) throw error;
+    if (!isBatchTooLarge(error) || size === 1) throw error;
     return [...all, ...(await inBatches<Result>(node, method, calls.slice(all.length), size >> 1))];
   }
 }
 
-export async function headOf(node: CallPasser): Promise<number> {
+export async function headOf(node: CallForwarder): Promise<number> {
   return Number((await results<string>(node, 'eth_blockNumber', [[]]))[0]);
 }
 
 /** Returns consecutive blocks after `delivered`. Stops before `head` if the backlog exceeds one poll's limits. */
-async function blocksAfter(node: CallPasser, delivered: number, head: number): Promise<Block[]> {
+async function blocksAfter(node: CallForwarder, delivered: number, head: number): Promise<Block[]> {
   const count = Math.min(head - delivered, FILTER_LIMITS.blocksPerPoll);
   const blocks: Block[] = [];
   for (let hashes = 0; blocks.length < count && hashes < MAX_HASHES; ) {
@@ -77,13 +81,13 @@ async function blocksAfter(node: CallPasser, delivered: number, head: number): P
   return blocks;
 }
 
-export async function newBlocks(node: CallPasser, { block }: Progress): Promise<Changes<string>> {
+export async function newBlocks(node: CallForwarder, { block }: Progress): Promise<Changes<string>> {
   const blocks = await blocksAfter(node, block, await headOf(node));
   return { items: blocks.map(({ hash }) => hash), progress: { block: block + blocks.length } };
 }
 
 /** A node silently omits the logs of blocks that it does not have, so the range ends at this node's own head. */
-export async function newLogs(node: CallPasser, criteria: Criteria, { block }: Progress): Promise<Changes<Log>> {
+export async function newLogs(node: CallForwarder, criteria: Criteria, { block }: Progress): Promise<Changes<Log>> {
   const last = Math.min(await headOf(node), criteria.toBlock ?? Number.POSITIVE_INFINITY);
   const fromBlock = Math.max(block + 1, criteria.fromBlock ?? 0);
   if (last < fromBlock) return { items: [], progress: { block } };
@@ -93,15 +97,15 @@ export async function newLogs(node: CallPasser, criteria: Criteria, { block }: P
       const [items] = await results<Log[]>(node, 'eth_getLogs', [[logQuery(criteria, { fromBlock, toBlock })]]);
       return { items: items!, progress: { block: toBlock } };
     } catch (error) {
-      if (!isTooMuch(error) || count === 1) throw error;
+      if (!isBatchTooLarge(error) || count === 1) throw error;
     }
   }
 }
 
 /** Returns the logs up to the block that all nodes have reached, or undefined if the nodes disagree on them. */
-export function commonLogs(ofNodes: Changes<Log>[]): Changes<Log> | undefined {
-  const block = Math.min(...ofNodes.map(({ progress }) => progress.block));
-  const [items, ...others] = ofNodes.map((changes) =>
+export function commonLogs(perNode: Changes<Log>[]): Changes<Log> | undefined {
+  const block = Math.min(...perNode.map(({ progress }) => progress.block));
+  const [items, ...others] = perNode.map((changes) =>
     changes.items.filter(({ blockNumber }) => Number(blockNumber) <= block),
   );
   return others.every((other) => JSON.stringify(other) === JSON.stringify(items))
@@ -115,7 +119,7 @@ type Pool = { pending: Record<string, Record<string, { hash: string }>> };
 const prefix = (hash: string) => hash.slice(2, 18);
 
 /** Returns new transactions in the pool, and those that passed through it into a block between two polls. */
-export async function newTransactions(node: CallPasser, progress: Progress): Promise<Changes<string>> {
+export async function newTransactions(node: CallForwarder, progress: Progress): Promise<Changes<string>> {
   const head = await headOf(node);
   // This node's pool may hold transactions that were delivered with a later block.
   if (head < progress.block) return { items: [], progress };
@@ -132,7 +136,7 @@ export async function newTransactions(node: CallPasser, progress: Progress): Pro
 }
 
 /** geth removes mined transactions from its pool a moment after the block, so nonces decide what is mined as of `head`. */
-async function unmined(node: CallPasser, head: number, known: Set<string>): Promise<string[]> {
+async function unmined(node: CallForwarder, head: number, known: Set<string>): Promise<string[]> {
   const [pool] = await results<Pool>(node, 'txpool_content', [[]]);
   const senders = Object.entries(pool!.pending)
     .map(([sender, byNonce]) => ({

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { TestNode } from '../../../test/forward/node-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../test/gateway/door-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import { AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../adapters/geth/answer-budget.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { Nodes } from '../forward/nodes.ts';
@@ -89,19 +89,19 @@ describe.each<[string, () => FilterStore]>([
   const at =
     (gateway: number, subject = 'alice', issuer = 'issuer') =>
     (method: string, ...params: unknown[]) =>
-      gateways[gateway]!.handle({ method: `eth_${method}`, params }, { issuer, subject }, new AnswerBudget());
+      gateways[gateway]!.handle({ method: `eth_${method}`, params }, { issuer, subject }, new ResponseBudget());
   const [ahead, behind] = [at(0), at(1)];
 
   test('delivers blocks and logs once and in order while one gateway is behind', async () => {
     const [blocks, logs] = [await ahead('newBlockFilter'), await ahead('newFilter', { topics: [id('Created()')] })];
     const poll = (gateway: typeof ahead) =>
       Promise.all([blocks, logs].map((filter) => gateway('getFilterChanges', filter)));
-    const made: [string, object][] = [];
+    const created: [string, object][] = [];
     for (let count = 0; count < 3; count += 1) {
       const transactionHash = await send();
-      made.push([await mine(), { transactionHash }]);
+      created.push([await mine(), { transactionHash }]);
     }
-    const of = (from: number, to: number) => [0, 1].map((kind) => made.slice(from, to).map((pair) => pair[kind]));
+    const of = (from: number, to: number) => [0, 1].map((kind) => created.slice(from, to).map((pair) => pair[kind]));
     lagging.height = (await head()) - 2;
     expect(await poll(behind)).toMatchObject(of(0, 1));
     expect(await poll(ahead)).toMatchObject(of(1, 3));
@@ -153,8 +153,8 @@ describe.each<[string, () => FilterStore]>([
     lagging.kill();
     await expect(behind('getFilterChanges', filter)).rejects.toMatchObject({ data: { reason: 'node_unavailable' } });
     await lagging.start();
-    const full = new AnswerBudget();
-    full.keep(MAX_ANSWER_BYTES);
+    const full = new ResponseBudget();
+    full.keep(MAX_RESPONSE_BYTES);
     const poll = gateways[0]!.handle(
       { method: 'eth_getFilterChanges', params: [filter] },
       { issuer: 'issuer', subject: 'alice' },
@@ -193,8 +193,8 @@ describe.each<[string, () => FilterStore]>([
     ['newPendingTransactionFilter', FILTER_LIMITS.pendingPerUser],
   ])('limits %s to %i per user and evicts idle filters', async (method, limit) => {
     const user = at(0, method);
-    const made = await Promise.allSettled(Array.from({ length: limit + 2 }, () => user(method)));
-    const ids = made.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    const created = await Promise.allSettled(Array.from({ length: limit + 2 }, () => user(method)));
+    const ids = created.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
     expect(ids).toHaveLength(limit);
     await expect(user(method)).rejects.toMatchObject({ code: -32005, data: { reason: 'too_many_filters' } });
     await at(0, 'carol')(method);

@@ -1,6 +1,6 @@
 /** Implements the filter methods (eth_newFilter, …). Successive HTTP polls may reach different gateways (ADR 0037). */
 import { randomBytes } from 'node:crypto';
-import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
+import type { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
 import { filterNotFound, invalidParams } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
@@ -31,12 +31,12 @@ export class Filters {
   handle(
     call: Omit<RpcCall, 'id'>,
     user: Pick<Identity, 'issuer' | 'subject'>,
-    budget: AnswerBudget,
+    budget: ResponseBudget,
   ): Promise<unknown> {
-    return budget.inTurn(() => this.#answer(call, identityKey(user), budget));
+    return budget.enqueue(() => this.#dispatch(call, identityKey(user), budget));
   }
 
-  async #answer({ method, params }: Omit<RpcCall, 'id'>, owner: string, budget: AnswerBudget): Promise<unknown> {
+  async #dispatch({ method, params }: Omit<RpcCall, 'id'>, owner: string, budget: ResponseBudget): Promise<unknown> {
     const create = (definition: Definition) => budget.borrow(() => this.#create(owner, definition));
     if (method === 'eth_newBlockFilter') return create({ kind: 'blocks' });
     if (method === 'eth_newPendingTransactionFilter') return create({ kind: 'pending' });
@@ -85,7 +85,7 @@ export class Filters {
   }
 
   /** Polls a filter. Among concurrent polls, only the one that advances the filter returns the changes. */
-  async #poll(filter: Filter, budget: AnswerBudget): Promise<unknown[]> {
+  async #poll(filter: Filter, budget: ResponseBudget): Promise<unknown[]> {
     const { items, progress } = await budget.borrow(() => this.#changes(filter));
     if (items.length === 0 && progress.block === filter.progress.block) return [];
     budget.keep(items.reduce((bytes: number, item) => bytes + JSON.stringify(item).length, 0));

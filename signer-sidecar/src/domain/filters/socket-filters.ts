@@ -2,7 +2,7 @@
  * Tracks one WebSocket's filters and removes them when it closes, as geth does. They share the store and limits with
  * HTTP filters.
  */
-import { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
+import { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
 import { FILTER_LIMITS } from './filter.ts';
@@ -25,7 +25,7 @@ export class SocketFilters {
   }
 
   /** @returns the call's result @throws RpcError */
-  async handle(call: RpcCall, budget: AnswerBudget): Promise<unknown> {
+  async handle(call: RpcCall, budget: ResponseBudget): Promise<unknown> {
     const result = await this.#filters.handle(call, this.#user, budget);
     if (call.method === 'eth_uninstallFilter') this.#ids.delete((call.params as unknown[])[0]);
     if (!call.method.startsWith('eth_new')) return result;
@@ -38,7 +38,7 @@ export class SocketFilters {
   /** Uninstalls the socket's filters. Never rejects: filters that cannot be removed are left to expire. */
   async close(): Promise<void> {
     this.#closed = true;
-    const budget = new AnswerBudget();
+    const budget = new ResponseBudget();
     try {
       for (const id of this.#ids) {
         this.#ids.delete(id);

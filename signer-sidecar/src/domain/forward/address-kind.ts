@@ -1,7 +1,7 @@
 /** Classifies an address as public or private state. GoQuorum has no method for this. */
 
-import { askInParts } from '../../adapters/geth/receipts.ts';
-import { type ChainClient, type UpstreamAnswer, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
+import { type ChainClient, type UpstreamResponse, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 
 export type AddressKind =
   /** A public contract, or an account that has sent a transaction. It can never become a private contract. */
@@ -30,7 +30,7 @@ function onPublicState(opcode: string, address: string): { method: string; param
  * @throws RpcError if the node does not respond
  */
 export async function addressKind(node: ChainClient, address: string): Promise<AddressKind> {
-  const [code, nonce, poolNonce, publicSize, publicHash] = await askInParts(node, [
+  const [code, nonce, poolNonce, publicSize, publicHash] = await batchWithSplitting(node, [
     { method: 'eth_getCode', params: [address, 'latest'] },
     { method: 'eth_getTransactionCount', params: [address, 'latest'] },
     { method: 'eth_getTransactionCount', params: [address, 'pending'] },
@@ -44,11 +44,11 @@ export async function addressKind(node: ChainClient, address: string): Promise<A
   return 'result' in publicHash! && isZero(publicHash) ? 'private' : 'unknown';
 }
 
-function resultOf(answer: UpstreamAnswer): string {
+function resultOf(answer: UpstreamResponse): string {
   if ('error' in answer) throw new UpstreamRpcError('eth_call', answer.error);
   return String(answer.result);
 }
 
-function isZero(answer: UpstreamAnswer): boolean {
+function isZero(answer: UpstreamResponse): boolean {
   return /^0x0*$/.test(resultOf(answer));
 }

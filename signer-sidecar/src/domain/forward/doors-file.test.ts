@@ -1,19 +1,19 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
-import { DoorsFile } from './doors-file.ts';
+import { GatewaysFile } from './doors-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test('reloads the file when it changes, and keeps the previous list if it is invalid', () => {
   const file = join(folder, 'doors.json');
-  const seen: OtherDoor[][] = [];
-  const doors = new DoorsFile(file, (list) => seen.push(list), pino({ level: 'silent' }), 3_600_000);
-  expect(seen).toEqual([]); // The file does not exist yet.
+  const applied: OtherGateway[][] = [];
+  const gateways = new GatewaysFile(file, (list) => applied.push(list), pino({ level: 'silent' }), 3_600_000);
+  expect(applied).toEqual([]); // The file does not exist yet.
   const one = { name: 'a', url: 'https://a.ns.svc:8443' };
   const two = { name: 'b', url: 'https://b.ns.svc:8443', tessera: 't' };
   for (const text of [
@@ -24,8 +24,8 @@ test('reloads the file when it changes, and keeps the previous list if it is inv
     JSON.stringify({ doors: [one, two] }),
   ]) {
     writeFileSync(file, text);
-    doors.check();
+    gateways.check();
   }
-  expect(seen).toEqual([[one], [one, two]]);
-  doors.close();
+  expect(applied).toEqual([[one], [one, two]]);
+  gateways.close();
 });

@@ -24,7 +24,7 @@ import {
 import { Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 import { Nodes } from './nodes.ts';
 
 const log = pino({ level: 'silent' });
@@ -38,8 +38,8 @@ describe('failover between two gateways', () => {
   let near: TestNode;
   let far: TestNode;
   let store: EmbeddedStore;
-  let signing: RunningDoor;
-  let plain: RunningDoor;
+  let signing: RunningGateway;
+  let plain: RunningGateway;
   let token: TokenMaker;
   let bearer: string;
 
@@ -57,35 +57,35 @@ describe('failover between two gateways', () => {
     store = new EmbeddedStore('memory://', log);
     await store.whenReady();
     const upstream = (node: TestNode) => ({ http: node.url, ws: node.url.replace('http', 'ws') });
-    const doors = (name: string, list: object[]) => {
+    const gateways = (name: string, list: object[]) => {
       writeFileSync(pki.file(`${name}.json`), JSON.stringify({ doors: list }));
       return pki.file(`${name}.json`);
     };
     const { name, address, keyId } = hsm.account;
-    plain = await startDoor(
+    plain = await startGateway(
       testConfig(pki, {
         issuers: issuer.config,
         upstream: upstream(far),
-        doorsFile: doors('of-plain', []),
+        doorsFile: gateways('of-plain', []),
         // The first gateway applies the rate limit. Forwarded requests must not count against this one.
         limits: { requestsPerSecond: 1, burst: 1 },
       }),
       log,
-      { lookMs: 200 },
+      { pollMs: 200 },
     );
-    const at = (door: RunningDoor) => `https://localhost:${door.ports.door}`;
-    signing = await startDoor(
+    const at = (gateway: RunningGateway) => `https://localhost:${gateway.ports.door}`;
+    signing = await startGateway(
       testConfig(pki, {
         issuers: issuer.config,
         upstream: upstream(near),
-        doorsFile: doors('of-signing', [{ name: 'alpha-other', url: at(plain) }]),
+        doorsFile: gateways('of-signing', [{ name: 'alpha-other', url: at(plain) }]),
         limits: { requestsPerSecond: 10_000, burst: 10_000, concurrency: 1_000 },
         signer: testSigner({ name, address, keyId }),
       }),
       log,
-      { hsm, store, repair, lookMs: 200 },
+      { hsm, store, repair, pollMs: 200 },
     );
-    doors('of-plain', [{ name: 'alpha-signing', url: at(signing) }]);
+    gateways('of-plain', [{ name: 'alpha-signing', url: at(signing) }]);
     await until(async () => (await send()).body.result !== undefined, 30_000);
   });
 
@@ -110,12 +110,12 @@ describe('failover between two gateways', () => {
     far.methods.length = 0;
   });
 
-  const ask = (door: RunningDoor, method: string, params: unknown[] = []) =>
-    post(door.ports.door, pki, rpc(method, params), { token: bearer });
+  const request = (gateway: RunningGateway, method: string, params: unknown[] = []) =>
+    post(gateway.ports.door, pki, rpc(method, params), { token: bearer });
   const send = (more: object = {}) =>
-    ask(signing, 'eth_sendTransaction', [{ from: hsm.account.address, to: receiver, gas: '0x5208', ...more }]);
-  const gauge = async (door: RunningDoor, name: string) => {
-    const text = await door.metrics.registry.getSingleMetricAsString(name);
+    request(signing, 'eth_sendTransaction', [{ from: hsm.account.address, to: receiver, gas: '0x5208', ...more }]);
+  const gauge = async (gateway: RunningGateway, name: string) => {
+    const text = await gateway.metrics.registry.getSingleMetricAsString(name);
     return Number(text.split('\n').at(-1)!.split(' ').at(-1));
   };
   const mined = (hash: string) =>
@@ -123,7 +123,7 @@ describe('failover between two gateways', () => {
 
   test('serves calls, batches, transactions and ethers while the local node is dead', async () => {
     near.kill();
-    expect((await ask(signing, 'eth_blockNumber')).body.result).toMatch(/^0x/);
+    expect((await request(signing, 'eth_blockNumber')).body.result).toMatch(/^0x/);
     const calls = [rpc('eth_chainId', [], 1), rpc('eth_accounts', [], 2), rpc('eth_gasPrice', [], 3)];
     const { body } = await post(signing.ports.door, pki, calls, { token: bearer });
     expect(body.map(({ error }: { error?: unknown }) => error)).toEqual([undefined, undefined, undefined]);
@@ -187,7 +187,7 @@ describe('failover between two gateways', () => {
     onTestFinished(() => pass.mockRestore());
     // The address distinguishes this request from the gateways' background calls, which are forwarded too.
     const { address } = Wallet.createRandom();
-    const { status, body } = await ask(signing, 'eth_getTransactionCount', [address, 'latest']);
+    const { status, body } = await request(signing, 'eth_getTransactionCount', [address, 'latest']);
     expect([status, body.error.data.reason]).toEqual([502, 'node_unavailable']);
     // One attempt each: the local node, the other gateway, and that gateway's node.
     expect(pass.mock.calls.filter(([call]) => JSON.stringify(call).includes(address))).toHaveLength(3);
@@ -231,7 +231,7 @@ describe('failover between two gateways', () => {
         from: wallet.address.toLowerCase(),
       });
       // A client that resends the transaction itself gets the node's error.
-      expect((await ask(signing, 'eth_sendRawTransaction', [raw])).body.error.message).toMatch(/nonce too low/);
+      expect((await request(signing, 'eth_sendRawTransaction', [raw])).body.error.message).toMatch(/nonce too low/);
     },
   );
 

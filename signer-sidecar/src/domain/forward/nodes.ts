@@ -3,16 +3,16 @@
  * request goes to the first node in order that responds, so it survives a node that is down, hangs or lags.
  */
 
-import type { OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
-import { MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from '../../adapters/geth/answer-budget.ts';
 import {
-  type CallPasser,
+  type CallForwarder,
   type ChainClient,
   Upstream,
-  type UpstreamAnswer,
+  type UpstreamResponse,
   unsure,
 } from '../../adapters/geth/upstream.ts';
 import { RpcError, upstreamUnavailable } from '../../base/errors.ts';
@@ -20,8 +20,8 @@ import { type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
 
-const LOOK_MS = 2_000;
-const ANSWER_MS = 3_000;
+const POLL_MS = 2_000;
+const POLL_TIMEOUT_MS = 3_000;
 /** Missed polls until a node counts as down. A single timeout may be this process's own lack of CPU. */
 const MISSES = 2;
 
@@ -35,7 +35,7 @@ export interface NodesOptions {
   /** Returns the node's client certificate for other gateways, and the organization's CA. */
   tls: () => TlsFiles;
   log: Logger;
-  lookMs?: number;
+  pollMs?: number;
 }
 
 /** A node's connection and health, as tracked by this gateway. */
@@ -68,12 +68,12 @@ export class KnownNode implements NodeView {
   }
 
   /** Runs a request, and rejects early if the node goes down meanwhile. */
-  async ask<Answer>(question: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
+  async request<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
     const { promise, resolve, reject } = Promise.withResolvers<Answer>();
     const place = this.#free.pop() ?? this.#waiting.length;
     this.#waiting[place] = reject;
     try {
-      question(this.upstream).then(resolve, reject);
+      request(this.upstream).then(resolve, reject);
       return await promise;
     } catch (error) {
       if (isUnavailable(error)) this.#miss(MISSES, error);
@@ -85,10 +85,10 @@ export class KnownNode implements NodeView {
   }
 
   /** Fetches the latest block and updates `head` and `up`. */
-  async look(): Promise<void> {
+  async pollHead(): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error('the request timed out')), ANSWER_MS);
+      timer = setTimeout(() => reject(new Error('the request timed out')), POLL_TIMEOUT_MS);
     });
     try {
       const block = await Promise.race([this.upstream.call('eth_getBlockByNumber', ['latest', false]), late]);
@@ -113,7 +113,7 @@ export class KnownNode implements NodeView {
   }
 }
 
-export class Nodes implements ChainClient, CallPasser {
+export class Nodes implements ChainClient, CallForwarder {
   /** The pod's own node. Other gateways are served only from it, which prevents forwarding loops. */
   readonly own: KnownNode | undefined;
   readonly #options: NodesOptions;
@@ -132,26 +132,28 @@ export class Nodes implements ChainClient, CallPasser {
 
   /** Starts polling the heads of all nodes. */
   start(): void {
-    const turn = async () => {
-      await Promise.all(this.all().map((node) => node.look()));
-      this.#tell();
-      if (!this.#closed) this.#timer = setTimeout(() => void turn(), this.#options.lookMs ?? LOOK_MS).unref();
+    const poll = async () => {
+      await Promise.all(this.all().map((node) => node.pollHead()));
+      this.#logPreferredNode();
+      if (!this.#closed) this.#timer = setTimeout(() => void poll(), this.#options.pollMs ?? POLL_MS).unref();
     };
-    void turn();
+    void poll();
   }
 
   /** Replaces the list of the organization's other gateways. Unchanged entries keep their connections. */
-  setOthers(doors: readonly OtherDoor[]): void {
-    const same = (node: KnownNode, { name, url, tessera }: OtherDoor) =>
+  setOthers(gateways: readonly OtherGateway[]): void {
+    const same = (node: KnownNode, { name, url, tessera }: OtherGateway) =>
       node.name === name && node.webSocketUrl === webSocketUrl(url) && node.tessera === tessera;
-    const kept = this.#others.filter((node) => doors.some((door) => same(node, door)));
+    const kept = this.#others.filter((node) => gateways.some((gateway) => same(node, gateway)));
     const gone = this.#others.filter((node) => !kept.includes(node));
-    const fresh = doors.filter((door) => !kept.some((node) => same(node, door))).map((door) => this.#open(door));
+    const fresh = gateways
+      .filter((gateway) => !kept.some((node) => same(node, gateway)))
+      .map((gateway) => this.#open(gateway));
     this.#others = [...kept, ...fresh].sort((a, b) => (a.name < b.name ? -1 : 1));
     for (const node of gone) void node.upstream.close();
   }
 
-  #open({ name, url, tessera }: OtherDoor): KnownNode {
+  #open({ name, url, tessera }: OtherGateway): KnownNode {
     const tls = () => {
       const { organizationCa, cert, key } = this.#options.tls();
       return { ca: organizationCa, cert, key };
@@ -174,7 +176,7 @@ export class Nodes implements ChainClient, CallPasser {
   }
 
   /** Whether any node is up and has reported a block. */
-  answers(): boolean {
+  anyAvailable(): boolean {
     return this.all().some(({ up, head }) => up && head !== undefined);
   }
 
@@ -186,14 +188,14 @@ export class Nodes implements ChainClient, CallPasser {
   }
 
   /** Tries the nodes in order. @throws RpcError with the node's error, or `node_unavailable` if none responds */
-  async #ask<Answer>(
-    question: (upstream: Upstream, isFirst: boolean) => Promise<Answer>,
+  async #requestInOrder<Answer>(
+    request: (upstream: Upstream, isFirst: boolean) => Promise<Answer>,
     nodes = this.#inOrder(),
   ): Promise<Answer> {
     let last: unknown;
     for (const [index, node] of nodes.entries()) {
       try {
-        return await node.ask((upstream) => question(upstream, index === 0));
+        return await node.request((upstream) => request(upstream, index === 0));
       } catch (error) {
         if (!isUnavailable(error)) throw error;
         last = error;
@@ -203,51 +205,52 @@ export class Nodes implements ChainClient, CallPasser {
   }
 
   call(method: string, params: unknown[]): Promise<unknown> {
-    return this.#ask((upstream) => upstream.call(method, params));
+    return this.#requestInOrder((upstream) => upstream.call(method, params));
   }
 
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
-    return this.#ask(async (upstream, isFirst) => {
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+    return this.#requestInOrder(async (upstream, isFirst) => {
       const answers = await upstream.batch(calls);
       return isFirst ? answers : answers.map(unsure);
     });
   }
 
   pass(call: RpcCall): Promise<string> {
-    return this.#ask(async (upstream, isFirst) => {
+    return this.#requestInOrder(async (upstream, isFirst) => {
       const text = await upstream.pass(call);
       if (isFirst || call.method !== SEND) return text;
-      return JSON.stringify(await settled(upstream, call, JSON.parse(text) as RpcResponse));
+      return JSON.stringify(await resolveResend(upstream, call, JSON.parse(text) as RpcResponse));
     });
   }
 
   passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
-    return this.#ask(async (upstream, isFirst) => {
+    return this.#requestInOrder(async (upstream, isFirst) => {
       const answers = await upstream.passBatch(calls);
-      return isFirst ? answers : Promise.all(answers.map((answer, at) => settled(upstream, calls[at]!, answer)));
+      return isFirst ? answers : Promise.all(answers.map((answer, at) => resolveResend(upstream, calls[at]!, answer)));
     });
   }
 
   /** Runs several calls against a single node. If that node fails, all of them are repeated on the next one. */
-  atOneNode<Answer>(question: (node: CallPasser) => Promise<Answer>): Promise<Answer> {
-    return this.#ask(question);
+  atOneNode<Answer>(request: (node: CallForwarder) => Promise<Answer>): Promise<Answer> {
+    return this.#requestInOrder(request);
   }
 
   pinned(): ChainClient {
     const first = this.#inOrder().slice(0, 1);
     return {
-      call: (method, params) => this.#ask((upstream) => upstream.call(method, params), first),
-      batch: (calls) => this.#ask((upstream) => upstream.batch(calls), first),
-      blockReceipts: (hash) => this.#ask((upstream) => upstream.blockReceipts(hash), first).catch(() => undefined),
+      call: (method, params) => this.#requestInOrder((upstream) => upstream.call(method, params), first),
+      batch: (calls) => this.#requestInOrder((upstream) => upstream.batch(calls), first),
+      blockReceipts: (hash) =>
+        this.#requestInOrder((upstream) => upstream.blockReceipts(hash), first).catch(() => undefined),
     };
   }
 
   /** Returns a client for the local node only, to serve the organization's other gateways. */
-  ownOnly(): CallPasser {
+  ownOnly(): CallForwarder {
     const own = this.own === undefined ? [] : [this.own];
     return {
-      pass: (call) => this.#ask((upstream) => upstream.pass(call), own),
-      passBatch: (calls) => this.#ask((upstream) => upstream.passBatch(calls), own),
+      pass: (call) => this.#requestInOrder((upstream) => upstream.pass(call), own),
+      passBatch: (calls) => this.#requestInOrder((upstream) => upstream.passBatch(calls), own),
     };
   }
 
@@ -260,11 +263,11 @@ export class Nodes implements ChainClient, CallPasser {
 
   connect(node: KnownNode): WebSocket {
     const { organizationCa: ca, cert, key } = this.#options.tls();
-    const options = { perMessageDeflate: false, handshakeTimeout: 5_000, maxPayload: MAX_ANSWER_BYTES };
+    const options = { perMessageDeflate: false, handshakeTimeout: 5_000, maxPayload: MAX_RESPONSE_BYTES };
     return new WebSocket(node.webSocketUrl, node.own ? options : { ...options, ca, cert, key });
   }
 
-  #tell(): void {
+  #logPreferredNode(): void {
     const [first] = this.#inOrder();
     if (first?.name === this.#first) return;
     const { log } = this.#options;
@@ -290,7 +293,11 @@ const SEND = 'eth_sendRawTransaction';
  * Handles the refusal of a resent transaction. The first node may have accepted it before failing, so that this node
  * reports "nonce too low". A user who then signs again pays twice, so return the hash if it is known.
  */
-async function settled(upstream: Upstream, { id, method, params }: RpcCall, answer: RpcResponse): Promise<RpcResponse> {
+async function resolveResend(
+  upstream: Upstream,
+  { id, method, params }: RpcCall,
+  answer: RpcResponse,
+): Promise<RpcResponse> {
   if (method !== SEND || !('error' in answer)) return answer;
   const hash = await hashIfKnown(upstream, (params as unknown[])[0]);
   return hash === undefined ? answer : success(id, hash);

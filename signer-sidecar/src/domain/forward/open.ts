@@ -1,14 +1,14 @@
 /** Wires up a gateway's upstreams: its node, the organization's other nodes and Tessera. */
 
 import { dirname, join } from 'node:path';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { TesseraClient } from '../../adapters/tessera/client.ts';
 import type { Metrics } from '../../base/metrics.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { DoorsFile } from './doors-file.ts';
+import { GatewaysFile } from './doors-file.ts';
 import { Nodes } from './nodes.ts';
 import { PayloadGuard } from './payload-guard.ts';
 import { PrivateRoute } from './private-route.ts';
@@ -27,11 +27,11 @@ export interface Forwarding {
 
 export interface ForwardingOptions {
   /** Polling interval for the nodes' heads and for the list of gateways. */
-  lookMs?: number;
+  pollMs?: number;
 }
 
 export function openForwarding(
-  config: DoorConfig,
+  config: GatewayConfig,
   tls: () => TlsFiles,
   metrics: Metrics,
   log: Logger,
@@ -45,7 +45,7 @@ export function openForwarding(
   const file =
     config.doorsFile === undefined
       ? undefined
-      : new DoorsFile(config.doorsFile, (doors) => nodes.setOthers(doors), log, options.lookMs);
+      : new GatewaysFile(config.doorsFile, (gateways) => nodes.setOthers(gateways), log, options.pollMs);
   nodes.start();
   metrics.gauge(
     'quorum_door_nodes_up',

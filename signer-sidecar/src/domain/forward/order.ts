@@ -49,7 +49,7 @@ export function bestHead(nodes: readonly NodeView[]): Head | undefined {
  * Within a rank, nodes with Tessera come first: the rest, mostly validators, report private contracts as empty.
  * @param localTessera nodes with another Tessera are excluded, because they would expose its private contracts
  */
-export function inOrder<Node extends NodeView>(nodes: readonly Node[], manager?: string): Node[] {
+export function inOrder<Node extends NodeView>(nodes: readonly Node[], localTessera?: string): Node[] {
   const best = bestHead(nodes);
   const rank = ({ own, up, head }: Node): number => {
     if (!up) return 3;
@@ -57,9 +57,15 @@ export function inOrder<Node extends NodeView>(nodes: readonly Node[], manager?:
     if (best !== undefined && isBehind(head, best)) return 2;
     return own ? 0 : 1;
   };
-  const hidden = ({ own, tessera }: Node) => (own || tessera !== undefined ? 0 : 1);
-  const isStranger = ({ own, tessera }: Node) => !own && manager !== undefined && (tessera ?? manager) !== manager;
+  const lacksPrivateState = ({ own, tessera }: Node) => (own || tessera !== undefined ? 0 : 1);
+  const usesOtherTessera = ({ own, tessera }: Node) =>
+    !own && localTessera !== undefined && (tessera ?? localTessera) !== localTessera;
   return nodes
-    .filter((node) => !isStranger(node))
-    .sort((a, b) => rank(a) - rank(b) || hidden(a) - hidden(b) || (b.head?.number ?? 0) - (a.head?.number ?? 0));
+    .filter((node) => !usesOtherTessera(node))
+    .sort(
+      (a, b) =>
+        rank(a) - rank(b) ||
+        lacksPrivateState(a) - lacksPrivateState(b) ||
+        (b.head?.number ?? 0) - (a.head?.number ?? 0),
+    );
 }

@@ -6,7 +6,7 @@ import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { bestHead, inOrder, isBehind } from './order.ts';
 
 /** Maximum wait for a node's head. A node that hangs must not delay requests that other nodes can serve. */
-const LOOK_MS = 500;
+const POLL_TIMEOUT_MS = 500;
 /** Attempts and interval for waiting until a party has the preferred node's latest block. */
 const CATCH_UP_TRIES = 10;
 const CATCH_UP_MS = 50;
@@ -17,7 +17,7 @@ export function isPrivateStateUnavailable(error: unknown): error is RpcError {
 
 export class Parties {
   readonly #nodes: Nodes;
-  readonly #looks = new Map<KnownNode, Promise<unknown>>();
+  readonly #polls = new Map<KnownNode, Promise<unknown>>();
 
   constructor(nodes: Nodes) {
     this.#nodes = nodes;
@@ -29,15 +29,15 @@ export class Parties {
   }
 
   /** @throws RpcError `private_state_unavailable` if no node of this Tessera is up to date and responds */
-  async ask<Answer>(
+  async request<Answer>(
     tessera: string,
-    question: (upstream: Upstream, node: KnownNode) => Promise<Answer>,
+    request: (upstream: Upstream, node: KnownNode) => Promise<Answer>,
   ): Promise<Answer> {
     let cause: unknown;
     for (const node of inOrder(this.#nodes.all()).filter((one) => one.tessera === tessera)) {
       if (!(await this.#isCurrent(node))) continue;
       try {
-        return await node.ask((upstream) => question(upstream, node));
+        return await node.request((upstream) => request(upstream, node));
       } catch (error) {
         if (!isUnavailable(error)) throw error;
         cause = error;
@@ -48,7 +48,7 @@ export class Parties {
 
   /** A node that is far behind reports a contract that it has not reached yet as empty. */
   async #isCurrent(node: KnownNode): Promise<boolean> {
-    if (!node.up || node.head === undefined || this.#blocksBehind(node) > 0) await this.#look(node);
+    if (!node.up || node.head === undefined || this.#blocksBehind(node) > 0) await this.#poll(node);
     // Where empty blocks are rare, a single block counts as behind, and it may be on its way.
     if (!node.up || this.#blocksBehind(node) > 1) return false;
     await this.#catchUp(node);
@@ -68,20 +68,20 @@ export class Parties {
   async #catchUp(node: KnownNode): Promise<void> {
     const first = this.#nodes.first();
     if (first === undefined || first === node || !first.up) return;
-    const wanted = Number(await first.ask((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
+    const wanted = Number(await first.request((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
     for (let tries = 0; tries < CATCH_UP_TRIES && node.up && (node.head?.number ?? 0) < wanted; tries += 1) {
       if (tries > 0) await sleep(CATCH_UP_MS);
-      await this.#look(node);
+      await this.#poll(node);
     }
   }
 
   /** Polls a node's head. Concurrent requests share one poll. */
-  #look(node: KnownNode): Promise<unknown> {
-    const running = this.#looks.get(node);
+  #poll(node: KnownNode): Promise<unknown> {
+    const running = this.#polls.get(node);
     if (running !== undefined) return running;
-    const look = node.look().finally(() => this.#looks.delete(node));
-    const bounded = Promise.race([look, sleep(LOOK_MS, undefined, { ref: false })]);
-    this.#looks.set(node, bounded);
+    const poll = node.pollHead().finally(() => this.#polls.delete(node));
+    const bounded = Promise.race([poll, sleep(POLL_TIMEOUT_MS, undefined, { ref: false })]);
+    this.#polls.set(node, bounded);
     return bounded;
   }
 }

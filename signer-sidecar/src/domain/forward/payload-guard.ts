@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { publicCallOf } from '../../adapters/geth/private-guard.ts';
-import { Upstream, type UpstreamAnswer, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { Upstream, type UpstreamResponse, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import type { TesseraClient } from '../../adapters/tessera/client.ts';
 import { codes, payloadUnreadable, toRpcError } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
@@ -15,7 +15,7 @@ import { type Call, isPrivateV } from './private-reads.ts';
 const PRIVACY_MARKER = '7a'.padStart(40, '0');
 
 /** geth's response for a transaction whose payload Tessera does not have. */
-const NOT_A_PARTY: Readonly<Record<string, UpstreamAnswer>> = {
+const NOT_A_PARTY: Readonly<Record<string, UpstreamResponse>> = {
   eth_getPrivateTransactionByHash: { result: null },
   eth_getPrivateTransactionReceipt: {
     error: { code: codes.server, message: 'private transaction not found for this participant' },
@@ -50,7 +50,7 @@ export class PayloadGuard extends Upstream {
     return answer === undefined ? super.pass(call) : JSON.stringify({ jsonrpc: '2.0', id: call.id, ...answer });
   }
 
-  override batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
+  override batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     return this.#split(
       calls,
       (rest) => super.batch(rest),
@@ -59,7 +59,7 @@ export class PayloadGuard extends Upstream {
   }
 
   override passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
-    const respond = ({ id }: RpcCall, answer: UpstreamAnswer) => ({ jsonrpc: '2.0', id, ...answer }) as RpcResponse;
+    const respond = ({ id }: RpcCall, answer: UpstreamResponse) => ({ jsonrpc: '2.0', id, ...answer }) as RpcResponse;
     return this.#split(calls, (rest) => super.passBatch(rest), respond);
   }
 
@@ -82,7 +82,7 @@ export class PayloadGuard extends Upstream {
   async #split<Question extends Call, Answer>(
     calls: Question[],
     forward: (rest: Question[]) => Promise<Answer[]>,
-    respond: (call: Question, answer: UpstreamAnswer) => Answer,
+    respond: (call: Question, answer: UpstreamResponse) => Answer,
   ): Promise<Answer[]> {
     const answers = await Promise.all(calls.map((call) => this.#intercept(call).catch(refusal)));
     const rest = calls.filter((_, at) => answers[at] === undefined);
@@ -91,7 +91,7 @@ export class PayloadGuard extends Upstream {
   }
 
   /** @returns the response, or undefined if the call is safe to forward to geth @throws RpcError */
-  async #intercept({ method, params }: Call): Promise<UpstreamAnswer | undefined> {
+  async #intercept({ method, params }: Call): Promise<UpstreamResponse | undefined> {
     const first: unknown = Array.isArray(params) ? params[0] : undefined;
     if (typeof first !== 'string') return undefined;
     if (method === 'eth_getQuorumPayload') {
@@ -107,7 +107,7 @@ export class PayloadGuard extends Upstream {
   }
 
   /** Guards the eth_getPrivateTransaction* methods, in which geth treats any mined transaction's data as a digest. */
-  async #innerTransaction(method: string, hash: string): Promise<UpstreamAnswer | undefined> {
+  async #innerTransaction(method: string, hash: string): Promise<UpstreamResponse | undefined> {
     if (!/^0x[0-9a-f]{64}$/i.test(hash)) return undefined;
     const transaction = await this.#mined(hash);
     // Not forwarded, because the transaction could be mined before geth looks it up.
@@ -123,9 +123,9 @@ export class PayloadGuard extends Upstream {
   }
 }
 
-const NO_MARKER: UpstreamAnswer = { error: { code: codes.server, message: 'privacy marker transaction not found' } };
+const NO_MARKER: UpstreamResponse = { error: { code: codes.server, message: 'privacy marker transaction not found' } };
 
-function refusal(thrown: unknown): UpstreamAnswer {
+function refusal(thrown: unknown): UpstreamResponse {
   const { code, message, data } = toRpcError(thrown);
   return { error: { code, message, data } };
 }

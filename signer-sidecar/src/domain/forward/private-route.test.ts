@@ -24,22 +24,22 @@ function route(first: () => unknown, known: boolean): PrivateRoute {
   return new PrivateRoute({ all: () => members, own: undefined } as unknown as Nodes, undefined);
 }
 
-const ask = (one: PrivateRoute) =>
+const sendPrivate = (one: PrivateRoute) =>
   one.handle(send, [raw, { privateFor: [Buffer.alloc(32, 1).toString('base64')] }], { isNode: false } as never);
 
 test('returns the hash of a private transaction that a member accepted before dying without a response', async () => {
   const dies = () => {
     throw upstreamUnavailable(new Error('gone'));
   };
-  expect(await ask(route(dies, true))).toBe(hash);
-  await expect(ask(route(dies, false))).rejects.toThrow('nonce too low');
+  expect(await sendPrivate(route(dies, true))).toBe(hash);
+  await expect(sendPrivate(route(dies, false))).rejects.toThrow('nonce too low');
 });
 
 test("passes on the first member's refusal", async () => {
   const refuses = () => {
     throw new UpstreamRpcError(send, { code: -32000, message: 'nonce too low' });
   };
-  await expect(ask(route(refuses, true))).rejects.toThrow('nonce too low');
+  await expect(sendPrivate(route(refuses, true))).rejects.toThrow('nonce too low');
 });
 
 test('hashIfKnown makes no request for a value that is not a raw transaction', async () => {
@@ -47,11 +47,11 @@ test('hashIfKnown makes no request for a value that is not a raw transaction', a
 });
 
 test('does not hand a stored private transaction to geth while Tessera is down', async () => {
-  const asked: unknown[] = [];
-  const own = new KnownNode('own', true, { batch: async (calls: unknown) => asked.push(calls) } as never, '', 'box');
+  const batches: unknown[] = [];
+  const own = new KnownNode('own', true, { batch: async (calls: unknown) => batches.push(calls) } as never, '', 'box');
   const tessera = { name: 'box', lookUp: () => Promise.reject(payloadsUnavailable(new Error('down'))) };
   const privates = new PrivateRoute({ all: () => [own], own } as unknown as Nodes, tessera as never);
   const sent = privates.send(raw, { args: { privateFor: [] }, manager: 'box' } as never);
   await expect(sent).rejects.toMatchObject({ data: { reason: 'privacy_unavailable' } });
-  expect(asked).toEqual([]);
+  expect(batches).toEqual([]);
 });

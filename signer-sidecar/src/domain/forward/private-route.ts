@@ -5,8 +5,8 @@
 
 import { ENHANCEMENTS_DISABLED, outcomeOf } from '../../adapters/geth/outcome.ts';
 import { privateDigest } from '../../adapters/geth/private-guard.ts';
-import { type ChainClient, type UpstreamAnswer, UpstreamRpcError, unsure } from '../../adapters/geth/upstream.ts';
-import type { PayloadKeeper, StoredPayload, TesseraClient } from '../../adapters/tessera/client.ts';
+import { type ChainClient, type UpstreamResponse, UpstreamRpcError, unsure } from '../../adapters/geth/upstream.ts';
+import type { PayloadStore, StoredPayload, TesseraClient } from '../../adapters/tessera/client.ts';
 import {
   invalidParams,
   methodNotExposed,
@@ -28,7 +28,7 @@ import { inOrder } from './order.ts';
 
 const MAX_PAYLOAD_BASE64 = 4 * Math.ceil(MAX_PRIVATE_DATA_BYTES / 3);
 
-export class PrivateRoute implements PayloadKeeper {
+export class PrivateRoute implements PayloadStore {
   readonly #nodes: Nodes;
   readonly #tessera: TesseraClient | undefined;
 
@@ -45,13 +45,13 @@ export class PrivateRoute implements PayloadKeeper {
     if (this.#tessera !== undefined) return this.#tessera.store(payload, from);
     const base64 = Buffer.from(payload).toString('base64');
     const params = from === undefined ? [base64] : [base64, from];
-    return (await this.#askMember(this.#members(), 'door_storePayload', params)) as StoredPayload;
+    return (await this.#callMember(this.#members(), 'door_storePayload', params)) as StoredPayload;
   }
 
   async holds(stored: StoredPayload, payload: Uint8Array): Promise<boolean> {
     if (this.#tessera?.name === stored.manager) return this.#tessera.holds(stored, payload);
     const params = [stored, Buffer.from(payload).toString('base64')];
-    return (await this.#askMember(this.#members(stored.manager), 'door_holdsPayload', params)) === true;
+    return (await this.#callMember(this.#members(stored.manager), 'door_holdsPayload', params)) === true;
   }
 
   /**
@@ -59,11 +59,11 @@ export class PrivateRoute implements PayloadKeeper {
    * @returns the node's response
    * @throws RpcError if no such node responds
    */
-  async send(raw: string, { args, manager }: PrivateSend): Promise<UpstreamAnswer> {
+  async send(raw: string, { args, manager: tesseraName }: PrivateSend): Promise<UpstreamResponse> {
     let last: unknown;
     for (const node of inOrder(this.#nodes.all())) {
-      const isOwn = node.own && this.#tessera?.name === manager;
-      if (!isOwn && node.tessera !== manager) continue;
+      const isOwn = node.own && this.#tessera?.name === tesseraName;
+      if (!isOwn && node.tessera !== tesseraName) continue;
       // geth exits if it cannot fetch the payload, and a transaction may be sent long after it was stored.
       if (isOwn) await this.#tessera!.lookUp(privateDigest([raw]), true);
       try {
@@ -74,7 +74,7 @@ export class PrivateRoute implements PayloadKeeper {
         last = error;
       }
     }
-    throw upstreamUnavailable(last ?? new Error(`no node that uses Tessera ${manager} is available`));
+    throw upstreamUnavailable(last ?? new Error(`no node that uses Tessera ${tesseraName} is available`));
   }
 
   /**
@@ -91,17 +91,17 @@ export class PrivateRoute implements PayloadKeeper {
     if (method === 'door_storePayload') {
       return this.#tessera.store(bytesOf(first), typeof second === 'string' ? second : undefined);
     }
-    return this.#tessera.holds(storedOf(first), bytesOf(second));
+    return this.#tessera.holds(parseStoredPayload(first), bytesOf(second));
   }
 
   /** Handles a private transaction that the client signed. Its data must be a digest that Tessera knows. */
-  async #raw(params: unknown, fromDoor: boolean): Promise<unknown> {
+  async #raw(params: unknown, fromGateway: boolean): Promise<unknown> {
     const digest = privateDigest(params);
     const [raw, given] = params as [string, unknown];
     const args = readPrivateArgs(given);
     if (this.#tessera === undefined) {
-      if (fromDoor) throw privateNotAvailable();
-      return this.#askMember(this.#members(), 'eth_sendRawPrivateTransaction', [raw, args]);
+      if (fromGateway) throw privateNotAvailable();
+      return this.#callMember(this.#members(), 'eth_sendRawPrivateTransaction', [raw, args]);
     }
     const { stored, distributed } = await this.#tessera.knows(digest);
     if (!stored && !distributed) {
@@ -122,9 +122,9 @@ export class PrivateRoute implements PayloadKeeper {
    * Sends through the local node. Tessera distributes a payload only once, and refuses a resend after a node crash or a
    * pool eviction. The transaction carries only the digest, so it is then sent with eth_sendRawTransaction.
    */
-  async #sendOwn(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamAnswer> {
+  async #sendOwn(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamResponse> {
     const send = async (method: string, params: unknown[]) => {
-      const [answer] = await node.ask((upstream) => upstream.batch([{ method, params }]));
+      const [answer] = await node.request((upstream) => upstream.batch([{ method, params }]));
       return answer!;
     };
     const answer = await send('eth_sendRawPrivateTransaction', [raw, args]);
@@ -134,18 +134,20 @@ export class PrivateRoute implements PayloadKeeper {
     return distributed ? send('eth_sendRawTransaction', [raw]) : answer;
   }
 
-  #members(manager?: string): KnownNode[] {
+  #members(tesseraName?: string): KnownNode[] {
     return inOrder(this.#nodes.all()).filter(
-      ({ own, tessera }) => !own && tessera !== undefined && (manager === undefined || tessera === manager),
+      ({ own, tessera }) => !own && tessera !== undefined && (tesseraName === undefined || tessera === tesseraName),
     );
   }
 
-  async #askMember(members: KnownNode[], method: PrivateMethod, params: unknown[]): Promise<unknown> {
+  async #callMember(members: KnownNode[], method: PrivateMethod, params: unknown[]): Promise<unknown> {
     let last: unknown;
     for (const node of members) {
       try {
         const isRepeat = last !== undefined && method === 'eth_sendRawPrivateTransaction';
-        return await node.ask((upstream) => (isRepeat ? sendAgain(upstream, params) : upstream.call(method, params)));
+        return await node.request((upstream) =>
+          isRepeat ? sendAgain(upstream, params) : upstream.call(method, params),
+        );
       } catch (error) {
         if (!isUnavailable(error)) throw error;
         last = error;
@@ -169,9 +171,9 @@ async function sendAgain(upstream: ChainClient, params: unknown[]): Promise<unkn
   }
 }
 
-async function sendThrough(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamAnswer> {
+async function sendThrough(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamResponse> {
   const call = { method: 'eth_sendRawPrivateTransaction', params: [raw, args] };
-  const [answer] = await node.ask((upstream) => upstream.batch([call]));
+  const [answer] = await node.request((upstream) => upstream.batch([call]));
   return answer!;
 }
 
@@ -180,10 +182,10 @@ function bytesOf(value: unknown): Uint8Array {
   throw invalidParams('the payload must be base64', { action: 'Send the payload as base64.' });
 }
 
-function storedOf(value: unknown): StoredPayload {
-  const { digest, manager } = (value ?? {}) as Partial<StoredPayload>;
-  if (typeof digest === 'string' && /^0x[0-9a-f]{128}$/.test(digest) && typeof manager === 'string') {
-    return { digest, manager };
+function parseStoredPayload(value: unknown): StoredPayload {
+  const { digest, manager: tesseraName } = (value ?? {}) as Partial<StoredPayload>;
+  if (typeof digest === 'string' && /^0x[0-9a-f]{128}$/.test(digest) && typeof tesseraName === 'string') {
+    return { digest, manager: tesseraName };
   }
   throw invalidParams('the digest must be 64 bytes of 0x-prefixed hex', { action: 'Send {digest, manager}.' });
 }

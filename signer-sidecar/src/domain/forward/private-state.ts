@@ -5,9 +5,9 @@
  */
 import type { WebSocket } from 'ws';
 import {
-  type CallPasser,
+  type CallForwarder,
   type ChainClient,
-  type UpstreamAnswer,
+  type UpstreamResponse,
   UpstreamRpcError,
 } from '../../adapters/geth/upstream.ts';
 import { privateRefused, privateStatesDiffer, type RpcError } from '../../base/errors.ts';
@@ -22,14 +22,14 @@ const MAX_KNOWN_ADDRESSES = 10_000;
 const MAX_FILTER_ADDRESSES = 100;
 
 /** Adapts routing to one entry point: its way to call a node, and to build responses locally. */
-interface Form<Question, Answer> {
-  ask(node: ChainClient & CallPasser, calls: Question[]): Promise<Answer[]>;
+interface CallAdapter<Question, Answer> {
+  send(node: ChainClient & CallForwarder, calls: Question[]): Promise<Answer[]>;
   /** Builds the null receipt of a transaction that is not mined. */
   none(call: Question): Answer;
   fail(call: Question, error: RpcError): Answer;
 }
 
-export class PrivateState implements ChainClient, CallPasser {
+export class PrivateState implements ChainClient, CallForwarder {
   readonly #nodes: Nodes;
   readonly #parties: Parties;
   readonly #tessera: string | undefined;
@@ -81,26 +81,26 @@ export class PrivateState implements ChainClient, CallPasser {
    */
   async atParties<Answer>(
     call: Call,
-    question: (node: CallPasser) => Promise<Answer>,
+    request: (node: CallForwarder) => Promise<Answer>,
     agreed: (answers: Answer[]) => Answer | undefined,
   ): Promise<Answer> {
     const served = this.#served();
-    if (served.length === 0) return this.#nodes.atOneNode(question);
+    if (served.length === 0) return this.#nodes.atOneNode(request);
     let refusal: RpcError;
     try {
-      const answer = agreed(await Promise.all(served.map((tessera) => this.#parties.ask(tessera, question))));
+      const answer = agreed(await Promise.all(served.map((tessera) => this.#parties.request(tessera, request))));
       if (answer !== undefined) return answer;
       refusal = privateStatesDiffer(served);
     } catch (error) {
       refusal = isPrivateStateUnavailable(error) ? error : rethrow(error);
     }
     if ((await this.#withoutParty(dependenceOf(call))) !== 'public') throw refusal;
-    return this.#nodes.atOneNode(question);
+    return this.#nodes.atOneNode(request);
   }
 
   async pass(call: RpcCall): Promise<string> {
     const [text] = await this.#route([call], {
-      ask: async (node) => [await node.pass(call)],
+      send: async (node) => [await node.pass(call)],
       none: ({ id }) => JSON.stringify(success(id, null)),
       fail: (_, error) => rethrow(error),
     });
@@ -109,15 +109,15 @@ export class PrivateState implements ChainClient, CallPasser {
 
   passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
     return this.#route<RpcCall, RpcResponse>(calls, {
-      ask: (node, some) => node.passBatch(some),
+      send: (node, some) => node.passBatch(some),
       none: ({ id }) => success(id, null),
       fail: ({ id }, error) => failure(id, error),
     });
   }
 
   async call(method: string, params: unknown[]): Promise<unknown> {
-    const [answer] = await this.#route<Call, UpstreamAnswer>([{ method, params }], {
-      ask: (node) => node.batch([{ method, params }]),
+    const [answer] = await this.#route<Call, UpstreamResponse>([{ method, params }], {
+      send: (node) => node.batch([{ method, params }]),
       none: () => ({ result: null }),
       fail: (_, error) => rethrow(error),
     });
@@ -128,25 +128,28 @@ export class PrivateState implements ChainClient, CallPasser {
   /**
    * Returns an error for each call on which the Tesseras disagree. @throws RpcError if a private state is unavailable
    */
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
-    return this.#route<(typeof calls)[number], UpstreamAnswer>(calls, {
-      ask: (node, some) => node.batch(some),
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+    return this.#route<(typeof calls)[number], UpstreamResponse>(calls, {
+      send: (node, some) => node.batch(some),
       none: () => ({ result: null }),
       fail: (_, error) => (isPrivateStateUnavailable(error) ? rethrow(error) : { error }),
     });
   }
 
-  async #route<Question extends Call, Answer>(calls: Question[], form: Form<Question, Answer>): Promise<Answer[]> {
+  async #route<Question extends Call, Answer>(
+    calls: Question[],
+    adapter: CallAdapter<Question, Answer>,
+  ): Promise<Answer[]> {
     const served = this.#served();
-    if (served.length === 0) return form.ask(this.#nodes, calls);
+    if (served.length === 0) return adapter.send(this.#nodes, calls);
     const answers = new Map<Question, Answer>();
-    const askFirstNode = async (some: Question[]) => {
+    const sendToFirstNode = async (some: Question[]) => {
       if (some.length === 0) return;
-      for (const [at, answer] of (await form.ask(this.#nodes, some)).entries()) answers.set(some[at]!, answer);
+      for (const [at, answer] of (await adapter.send(this.#nodes, some)).entries()) answers.set(some[at]!, answer);
     };
-    const askParties = async (some: Question[]) => {
+    const sendToParties = async (some: Question[]) => {
       if (some.length === 0) return;
-      const agreed = await this.#agreed(served, (node) => form.ask(node, some));
+      const agreed = await this.#agreed(served, (node) => adapter.send(node, some));
       const rest = some.filter((call, at) => {
         if (Array.isArray(agreed) && agreed[at] !== undefined) answers.set(call, agreed[at]);
         return !answers.has(call);
@@ -155,14 +158,14 @@ export class PrivateState implements ChainClient, CallPasser {
       const verdicts = await Promise.all(rest.map((call) => this.#withoutParty(dependenceOf(call))));
       for (const [at, call] of rest.entries()) {
         if (verdicts[at] !== 'public')
-          answers.set(call, verdicts[at] === 'none' ? form.none(call) : form.fail(call, error));
+          answers.set(call, verdicts[at] === 'none' ? adapter.none(call) : adapter.fail(call, error));
       }
-      await askFirstNode(rest.filter((call) => !answers.has(call)));
+      await sendToFirstNode(rest.filter((call) => !answers.has(call)));
     };
     const direct = await Promise.all(calls.map((call) => this.#needsNoParty(dependenceOf(call), served)));
     await Promise.all([
-      askFirstNode(calls.filter((_, at) => direct[at])),
-      askParties(calls.filter((_, at) => !direct[at])),
+      sendToFirstNode(calls.filter((_, at) => direct[at])),
+      sendToParties(calls.filter((_, at) => !direct[at])),
     ]);
     return calls.map((call) => answers.get(call)!);
   }
@@ -177,10 +180,10 @@ export class PrivateState implements ChainClient, CallPasser {
   /** @returns the responses, undefined where the Tesseras' nodes disagree; or the error if a party is unavailable */
   async #agreed<Answer>(
     served: string[],
-    question: (node: ChainClient & CallPasser) => Promise<Answer[]>,
+    request: (node: ChainClient & CallForwarder) => Promise<Answer[]>,
   ): Promise<(Answer | undefined)[] | RpcError> {
     try {
-      const [one, ...others] = await Promise.all(served.map((tessera) => this.#parties.ask(tessera, question)));
+      const [one, ...others] = await Promise.all(served.map((tessera) => this.#parties.request(tessera, request)));
       return one!.map((answer, at) =>
         others.every((other) => JSON.stringify(other[at]) === JSON.stringify(answer)) ? answer : undefined,
       );
@@ -231,7 +234,7 @@ export class PrivateState implements ChainClient, CallPasser {
     let unavailable: RpcError | undefined;
     const kindAt = (tessera: string) =>
       this.#parties
-        .ask(tessera, (node) => this.kindOf(address, node))
+        .request(tessera, (node) => this.kindOf(address, node))
         .catch((error: unknown) => {
           if (!isPrivateStateUnavailable(error)) throw error;
           if (this.#served().includes(tessera)) unavailable = error;
@@ -260,7 +263,7 @@ export class PrivateState implements ChainClient, CallPasser {
     try {
       // Two streams of events cannot be compared.
       if (served.length > 1) throw privateStatesDiffer(served);
-      return await this.#parties.ask(served[0]!, async (_, node) => () => this.#nodes.connect(node));
+      return await this.#parties.request(served[0]!, async (_, node) => () => this.#nodes.connect(node));
     } catch (error) {
       return (await this.#withoutParty(dependence)) === 'public' ? undefined : rethrow(error);
     }

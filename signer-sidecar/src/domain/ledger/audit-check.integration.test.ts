@@ -18,18 +18,18 @@ test('reports no faults for a growing log, and a fault for a changed entry until
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
   // A log without any signature counts as verified.
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
   // Log seals have their own chain, which makes no checkpoint due.
   const seals = new TestLog();
   seals.entry('n0/checkpoints');
   await restore(store, seals.end());
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   // A user's entry cannot be verified before a checkpoint covers it.
   const own = new TestLog();
   own.entry('n0');
   await restore(store, own.end());
-  expect(await check.look()).toBeUndefined();
+  expect(await check.verifyTail()).toBeUndefined();
   await store.query('DELETE FROM audit');
   log.entry('n1');
   log.checkpoint();
@@ -37,18 +37,18 @@ test('reports no faults for a growing log, and a fault for a changed entry until
   log.entry('n2');
   log.checkpoint();
   await restore(store, log.lines);
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
   const before = log.lines.length;
   log.entry('n1', '1');
   log.checkpoint();
   await restore(store, log.lines.slice(before));
   await store.query(`UPDATE audit SET entry = replace(entry, '"value":"1"', '"value":"2"')`);
-  expect(await check.look()).toBeGreaterThan(0);
-  expect(await check.look()).toBeGreaterThan(0);
+  expect(await check.verifyTail()).toBeGreaterThan(0);
+  expect(await check.verifyTail()).toBeGreaterThan(0);
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBeGreaterThan(0);
   await store.query(`UPDATE audit SET entry = replace(entry, '"value":"2"', '"value":"1"')`);
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
 });
 
 test('sets the verified timestamp only after a full pass through the history', async () => {
@@ -62,9 +62,9 @@ test('sets the verified timestamp only after a full pass through the history', a
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
   const whole = () => metricOf(registry, 'quorum_signer_audit_verified_timestamp_seconds', {});
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   expect(await whole()).toBeUndefined();
-  expect(await check.lookBack()).toBe(0);
+  expect(await check.verifyHistory()).toBe(0);
   expect(await whole()).toBeCloseTo(Date.now() / 1000, -2);
 });
 
@@ -85,26 +85,26 @@ test('drops the fault metric while the log cannot be verified, unless a fault wa
     log: silent,
     now: () => now,
   });
-  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
-  expect(await check.look()).toBe(0);
+  const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  expect(await check.verifyTail()).toBe(0);
   await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
-  await expect(check.look()).rejects.toThrow();
+  await expect(check.verifyTail()).rejects.toThrow();
   now += 200_000;
-  expect(await told()).toBe(0);
+  expect(await faultMetric()).toBe(0);
   now += 200_000;
-  expect(await told()).toBeUndefined();
+  expect(await faultMetric()).toBeUndefined();
   await store.query('ALTER TABLE elsewhere RENAME TO audit_checkpoints');
-  expect(await check.look()).toBe(0);
-  expect(await told()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
+  expect(await faultMetric()).toBe(0);
   const before = log.lines.length;
   log.entry('n1', '1');
   log.checkpoint();
   await restore(store, log.lines.slice(before));
   await store.query(`UPDATE audit SET entry = replace(entry, '"value":"1"', '"value":"2"')`);
-  expect(await check.look()).toBeGreaterThan(0);
+  expect(await check.verifyTail()).toBeGreaterThan(0);
   await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
   now += 400_000;
-  expect(await told()).toBeGreaterThan(0);
+  expect(await faultMetric()).toBeGreaterThan(0);
 });
 
 test('retries soon when the checkpoint key is not known yet', async () => {
@@ -122,7 +122,7 @@ test('retries soon when the checkpoint key is not known yet', async () => {
 });
 
 /** Creates a store whose last checkpoint covers 500 new entries. */
-async function storeWithMuch(): Promise<EmbeddedStore> {
+async function storeWithLongLog(): Promise<EmbeddedStore> {
   const store = await openStore();
   const log = new TestLog();
   log.entry('n1');
@@ -134,20 +134,20 @@ async function storeWithMuch(): Promise<EmbeddedStore> {
 }
 
 test('pauses longer while the event loop is busy', async () => {
-  const store = await storeWithMuch();
+  const store = await storeWithLongLog();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
   const others = setInterval(() => {
     for (const until = performance.now() + 3; performance.now() < until; );
   }, 1);
   const started = performance.now();
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   clearInterval(others);
   // 100 batches of five lines, with 24 ms between them. Timers never fire early.
   expect(performance.now() - started).toBeGreaterThan(2_000);
 });
 
 test('stops without finishing a running verification', async () => {
-  const store = await storeWithMuch();
+  const store = await storeWithLongLog();
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
   check.start();
@@ -158,11 +158,11 @@ test('stops without finishing a running verification', async () => {
 });
 
 test('yields to the event loop during verification', async () => {
-  const store = await storeWithMuch();
+  const store = await storeWithLongLog();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
   let turns = 0;
   const others = setInterval(() => (turns += 1), 1);
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   clearInterval(others);
   // 500 lines are verified in small batches, with a pause after each.
   expect(turns).toBeGreaterThan(30);
@@ -202,14 +202,14 @@ const old: [what: string, broken: string, mended: string][] = [
   ],
 ];
 
-const patience = { timeout: 40_000, interval: 100 };
+const waitOptions = { timeout: 40_000, interval: 100 };
 
 describe('continuous verification', () => {
   const store = new EmbeddedStore('memory://', silent);
   const log = new TestLog();
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
-  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   const run = async (sql: string) => {
     for (const statement of sql.split('; ')) await store.query(statement);
   };
@@ -231,15 +231,15 @@ describe('continuous verification', () => {
   });
 
   test.each(old)('reports %s until the log is restored', async (_, broken, mended) => {
-    await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+    await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
     await run(broken);
-    await vi.waitFor(async () => expect(await told()).toBeGreaterThan(0), patience);
+    await vi.waitFor(async () => expect(await faultMetric()).toBeGreaterThan(0), waitOptions);
     // A valid new tail must not clear the fault.
     await grow();
-    await check.look().catch(() => undefined);
-    expect(await told()).toBeGreaterThan(0);
+    await check.verifyTail().catch(() => undefined);
+    expect(await faultMetric()).toBeGreaterThan(0);
     await run(mended);
-    await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+    await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
   });
 });
 
@@ -253,7 +253,7 @@ test('reports a missing checkpoint that is followed by later ones', async () => 
   const registry = new Registry();
   const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
   await restore(store, log.lines);
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
   const before = log.lines.length;
   log.entry('n1');
   log.checkpoint();
@@ -261,9 +261,9 @@ test('reports a missing checkpoint that is followed by later ones', async () => 
   log.entry('n1');
   log.checkpoint();
   await restore(store, log.lines.slice(after));
-  expect(await check.look()).toBe(1);
+  expect(await check.verifyTail()).toBe(1);
   await restore(store, log.lines.slice(before, after));
-  expect(await check.look()).toBe(0);
+  expect(await check.verifyTail()).toBe(0);
 });
 
 test('drops the fault metric while the history query keeps failing', async () => {
@@ -281,17 +281,17 @@ test('drops the fault metric while the history query keeps failing', async () =>
   const registry = new Registry();
   const parts = { publicKeys: () => [KEY.publicKey], registry, log: silent, now: () => now };
   const check = new AuditCheck({ ...parts, store: { kind: 'embedded', query } });
-  const told = () => metricOf(registry, 'quorum_signer_audit_faults', {});
+  const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   check.start(50);
-  await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+  await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
   answers = false;
   await vi.waitFor(async () => {
     now += 100_000;
-    await check.look();
-    expect(await told()).toBeUndefined();
-  }, patience);
+    await check.verifyTail();
+    expect(await faultMetric()).toBeUndefined();
+  }, waitOptions);
   answers = true;
-  await vi.waitFor(async () => expect(await told()).toBe(0), patience);
+  await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
   await check.stop();
 });
 
@@ -318,8 +318,8 @@ test('restarts the history pass at a higher speed when rows are modified', async
   };
   const parts = { publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent };
   const check = new AuditCheck({ ...parts, store: { kind: 'embedded', query } });
-  await check.look();
-  const round = check.lookBack();
+  await check.verifyTail();
+  const round = check.verifyHistory();
   changes += 1;
   expect(await round).toBe(0);
   const restart = statements.findLastIndex(({ to }) => to === statements[0]!.to);

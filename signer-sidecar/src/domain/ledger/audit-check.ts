@@ -10,14 +10,14 @@ import type { Logger } from 'pino';
 import { Gauge, type Registry } from 'prom-client';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { exportAudit } from '../audit/export.ts';
-import { touched, verifySignatures, verifyStored } from '../audit/verify-stored.ts';
+import { modificationCounters, verifySignatures, verifyStored } from '../audit/verify-stored.ts';
 
 /** Checkpoints per step of the tail verification. Progress is recorded after each step. */
 const CHECKPOINTS = 5;
 /** Retry delay after a verification that could not run. */
-const AGAIN_MS = 5_000;
+const RETRY_MS = 5_000;
 /** Time for which a clean result stays valid. After that, the log counts as unverified. */
-const GOOD_MS = 300_000;
+const RESULT_TTL_MS = 300_000;
 /** Number of checkpoints before the end at which the first tail verification starts. */
 const BASELINE = 500;
 
@@ -26,7 +26,7 @@ const BASELINE = 500;
  * about 1000 lines per second, or 200 while the thread is busy. A backlog is worked off afterwards.
  */
 const LINES_AT_ONCE = 5;
-const REST_MS = 4;
+const PAUSE_MS = 4;
 const BUSY_TIMES = 6;
 /** Event loop utilization above which the thread counts as busy. */
 const BUSY = 0.3;
@@ -39,9 +39,9 @@ const ROWS_AT_ONCE = 100;
  * less while the database is slow or this thread is busy.
  */
 const OLD_ROWS_AT_ONCE = { postgres: 1_000, embedded: 250 };
-const OLD_REST_MS = 100;
+const HISTORY_PAUSE_MS = 100;
 /** Interval of the check for updated or deleted audit rows. After a hit, one pass uses half a core. */
-const TOUCHED_MS = 5_000;
+const MODIFICATION_CHECK_MS = 5_000;
 /** Number of old checkpoint signatures verified per history pass. */
 const OLD_SIGNATURES = 20;
 /** Maximum number of faults logged per history pass. */
@@ -71,10 +71,10 @@ export class AuditCheck {
   #endAt: number | undefined;
   #beginningAt: number | undefined;
   /** Start of the current run of failed history queries. */
-  #silentSince: number | undefined;
+  #failingSince: number | undefined;
   #since: SignedCheckpoint | undefined;
   /** Value of `modificationCounters` when the last history pass began. */
-  #touched: string | undefined;
+  #modifications: string | undefined;
   /** Next checkpoint whose signature is to be verified. 0 means the newest. */
   #signature = 0;
   #running: Promise<unknown> = Promise.resolve();
@@ -87,7 +87,7 @@ export class AuditCheck {
       name: 'quorum_signer_audit_faults',
       help: 'Audit log entries or checkpoints that were changed, removed or moved. Absent while the log is unverified.',
       registers: [parts.registry],
-      collect: () => this.#tell(),
+      collect: () => this.#publishFaults(),
     });
     this.#faults.remove();
     const verified: Gauge = new Gauge({
@@ -104,8 +104,8 @@ export class AuditCheck {
 
   start(everyMs = 25_000): void {
     this.#running = Promise.all([
-      this.#repeat(() => this.look(), everyMs),
-      this.#repeat(() => this.lookBack(), everyMs),
+      this.#repeat(() => this.verifyTail(), everyMs),
+      this.#repeat(() => this.verifyHistory(), everyMs),
     ]);
   }
 
@@ -119,21 +119,21 @@ export class AuditCheck {
         return undefined;
       });
       // A gateway that has just started has neither database nor key yet, so retry sooner.
-      const next = found === undefined ? Math.min(AGAIN_MS, everyMs) : everyMs - (performance.now() - began);
-      await sleep(Math.max(next, REST_MS), undefined, { signal, ref: false }).catch(() => undefined);
+      const next = found === undefined ? Math.min(RETRY_MS, everyMs) : everyMs - (performance.now() - began);
+      await sleep(Math.max(next, PAUSE_MS), undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
   /** Publishes the fault metric. A clean result expires if verification fails or hangs; faults stay until cleared. */
-  #tell(): void {
+  #publishFaults(): void {
     const faults = this.#newFaults + this.#oldFaults;
     const now = this.#now();
-    const known = now - this.#goodAt <= GOOD_MS && now - (this.#silentSince ?? now) <= GOOD_MS;
+    const known = now - this.#goodAt <= RESULT_TTL_MS && now - (this.#failingSince ?? now) <= RESULT_TTL_MS;
     if (faults > 0 || known) this.#faults.set(faults);
     else this.#faults.remove();
   }
 
-  #found(faults: number): void {
+  #recordTailFaults(faults: number): void {
     this.#newFaults = faults;
     if (faults === 0) this.#goodAt = this.#now();
   }
@@ -144,9 +144,9 @@ export class AuditCheck {
   }
 
   /** @returns a pause function that waits longer while the thread is busy, and throws when the gateway stops */
-  #rests(): (ms?: number) => Promise<void> {
+  #createPause(): (ms?: number) => Promise<void> {
     let before = performance.eventLoopUtilization();
-    return async (ms = REST_MS) => {
+    return async (ms = PAUSE_MS) => {
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, before);
       before = now;
@@ -155,20 +155,20 @@ export class AuditCheck {
   }
 
   /** Verifies the log up to the last checkpoint. @returns the fault count, or undefined if nothing could be verified */
-  async look(): Promise<number | undefined> {
+  async verifyTail(): Promise<number | undefined> {
     const keys = this.#parts.publicKeys();
     if (keys.length === 0) return undefined;
     this.#since ??= await this.#baseline(keys);
     if (this.#since === undefined) {
       if (!(await this.#isEmpty())) return undefined;
-      this.#found(0);
+      this.#recordTailFaults(0);
       this.#endAt = this.#beginningAt = Date.now() / 1000;
       return 0;
     }
     for (;;) {
       const before = this.#since.checkpoint.number;
       const found = await this.#verify(this.#since, keys);
-      this.#found(found);
+      this.#recordTailFaults(found);
       if (found > 0 || this.#since.checkpoint.number === before) {
         this.#endAt = Date.now() / 1000;
         return found;
@@ -181,13 +181,13 @@ export class AuditCheck {
     const verifier = new AuditVerifier({ publicKey: keys, since });
     let lines = 0;
     let end = '';
-    const rest = this.#rests();
+    const pause = this.#createPause();
     // Lines are not retained: a busy minute produces tens of megabytes.
     const read = async (line: string) => {
       end = line.trimEnd();
       verifier.line(end);
       lines += 1;
-      if (lines % LINES_AT_ONCE === 0) await rest();
+      if (lines % LINES_AT_ONCE === 0) await pause();
     };
     const part = { after: since.checkpoint.number, limit: CHECKPOINTS, rowsAtOnce: ROWS_AT_ONCE };
     const { next } = await exportAudit(store, read, part);
@@ -217,15 +217,15 @@ export class AuditCheck {
    * clean.
    * @returns the fault count, or undefined if there is no good checkpoint yet
    */
-  async lookBack(): Promise<number | undefined> {
+  async verifyHistory(): Promise<number | undefined> {
     const since = this.#since;
     if (since === undefined) return undefined;
     const { store } = this.#parts;
-    const patient: Queries = { query: (sql, parameters) => this.#untilAnswered(sql, parameters) };
-    const before = this.#touched;
-    this.#touched = await touched(patient);
-    const hurried = before !== undefined && before !== this.#touched;
-    const rest = this.#rests();
+    const retrying: Queries = { query: (sql, parameters) => this.#queryWithRetry(sql, parameters) };
+    const before = this.#modifications;
+    this.#modifications = await modificationCounters(retrying);
+    const hurried = before !== undefined && before !== this.#modifications;
+    const pause = this.#createPause();
     let touchedAt = performance.now();
     let faults = 0;
     let logged = 0;
@@ -236,20 +236,20 @@ export class AuditCheck {
       logged += 1;
     };
     const atOnce = OLD_ROWS_AT_ONCE[store.kind];
-    for await (const { rows, tookMs, faults: count, fault } of verifyStored(patient, since, atOnce)) {
+    for await (const { rows, tookMs, faults: count, fault } of verifyStored(retrying, since, atOnce)) {
       if (fault !== undefined) found(count, fault);
-      await rest(Math.max(REST_MS, tookMs, hurried ? 0 : (OLD_REST_MS * rows) / atOnce));
+      await pause(Math.max(PAUSE_MS, tookMs, hurried ? 0 : (HISTORY_PAUSE_MS * rows) / atOnce));
       // A hurried pass never restarts, so that repeated modifications cannot keep it from finishing.
-      if (hurried || performance.now() - touchedAt < TOUCHED_MS) continue;
+      if (hurried || performance.now() - touchedAt < MODIFICATION_CHECK_MS) continue;
       touchedAt = performance.now();
-      if ((await touched(patient)) !== this.#touched) return this.lookBack();
+      if ((await modificationCounters(retrying)) !== this.#modifications) return this.verifyHistory();
     }
     if (faults === 0) {
       // A range with a bad signature is rechecked in every pass until it is valid.
       const to = this.#signature > 0 ? this.#signature : since.checkpoint.number;
-      for await (const fault of verifySignatures(patient, to, OLD_SIGNATURES)) {
+      for await (const fault of verifySignatures(retrying, to, OLD_SIGNATURES)) {
         if (fault !== undefined) found(1, fault);
-        await rest();
+        await pause();
       }
       this.#signature = faults > 0 ? to : Math.max(to - OLD_SIGNATURES, 0);
     }
@@ -259,16 +259,16 @@ export class AuditCheck {
   }
 
   /** Retries a query until it succeeds. A pass through a long log takes hours and must not restart after an outage. */
-  async #untilAnswered<Row extends object>(sql: string, parameters?: unknown[]): Promise<Row[]> {
+  async #queryWithRetry<Row extends object>(sql: string, parameters?: unknown[]): Promise<Row[]> {
     for (;;) {
       try {
         const rows = await this.#parts.store.query<Row>(sql, parameters);
-        this.#silentSince = undefined;
+        this.#failingSince = undefined;
         return rows;
       } catch (error) {
-        this.#silentSince ??= this.#now();
+        this.#failingSince ??= this.#now();
         this.#parts.log.debug({ err: error }, 'failed to verify the audit log; retrying');
-        await sleep(AGAIN_MS, undefined, { signal: this.#stopping.signal });
+        await sleep(RETRY_MS, undefined, { signal: this.#stopping.signal });
       }
     }
   }
@@ -292,7 +292,7 @@ export class AuditCheck {
        WHERE number > (SELECT max(number) - ${BASELINE} FROM audit_checkpoints) ORDER BY number`,
     );
     const all = rows.map(
-      ({ checkpoint, ...rest }) => ({ checkpoint: JSON.parse(checkpoint), ...rest }) as SignedCheckpoint,
+      ({ checkpoint, ...pause }) => ({ checkpoint: JSON.parse(checkpoint), ...pause }) as SignedCheckpoint,
     );
     return all.find(({ checkpoint }) => keys.includes(checkpoint.signedBy.publicKey));
   }

@@ -44,16 +44,16 @@ export class HeadSignal {
     const socket = new WebSocket(this.#url, { handshakeTimeout: 5_000, maxPayload: 1_048_576 });
     this.#socket = socket;
     let silence: NodeJS.Timeout | undefined;
-    const heard = () => {
+    const resetSilenceTimer = () => {
       clearTimeout(silence);
       silence = setTimeout(() => socket.terminate(), SILENT_MS).unref();
     };
     socket.on('open', () => {
-      heard();
+      resetSilenceTimer();
       socket.send(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_subscribe', params: ['newHeads'] }));
     });
     socket.on('message', () => {
-      heard();
+      resetSilenceTimer();
       if (this.#wake === undefined) this.#pending = true;
       else this.#wake();
     });

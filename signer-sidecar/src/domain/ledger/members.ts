@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import type { Declared } from './metrics.ts';
+import type { DeclaredValidators } from './metrics.ts';
 
 const POLL_MS = 5_000;
 
@@ -21,7 +21,7 @@ const member = z.object({
 export const ledgerMembersSchema = z.object({ members: z.array(member).max(4096) });
 export type LedgerMember = z.output<typeof member>;
 
-export class Members implements Declared {
+export class Members implements DeclaredValidators {
   readonly #file: string | undefined;
   readonly #log: Logger;
   readonly #poll: NodeJS.Timeout | undefined;

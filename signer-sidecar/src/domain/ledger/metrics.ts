@@ -4,7 +4,7 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { BlockEvents, TransactionKind } from './events.ts';
 import { quorumOf } from './header.ts';
-import type { TakenBack } from './store-types.ts';
+import type { RemovedBlocks } from './store-types.ts';
 import { TopAccounts } from './top-accounts.ts';
 
 const KINDS: TransactionKind[] = ['public', 'private', 'marker'];
@@ -17,7 +17,7 @@ const TURNS = 3;
 export type Refusal = 'hash' | 'seals' | 'extra-data' | 'malformed' | 'unlinked';
 
 /** The validators as the member directory declares them. */
-export interface Declared {
+export interface DeclaredValidators {
   nameOf(address: string): string | undefined;
   /** Returns lower-case addresses, or undefined if there is no directory. */
   validators(): readonly string[] | undefined;
@@ -48,7 +48,7 @@ function gauges(registry: Registry) {
 }
 
 export class LedgerMetrics {
-  readonly #declared: Declared;
+  readonly #declared: DeclaredValidators;
   readonly #gauges: ReturnType<typeof gauges>;
   readonly #registry: Registry;
   readonly #accounts = new TopAccounts();
@@ -69,7 +69,7 @@ export class LedgerMetrics {
   readonly #reorganizations: Counter;
   readonly #refused: Counter;
 
-  constructor(registry: Registry, declared: Declared) {
+  constructor(registry: Registry, declared: DeclaredValidators) {
     this.#registry = registry;
     this.#declared = declared;
     this.#gauges = gauges(registry);
@@ -126,10 +126,10 @@ export class LedgerMetrics {
     });
     for (const kind of KINDS)
       for (const one of [this.#transactions, this.#failed, this.#contracts]) one.inc({ kind }, 0);
-    this.leads(false);
+    this.setLeader(false);
   }
 
-  leads(leads: boolean): void {
+  setLeader(leads: boolean): void {
     this.#gauges.leader.set(leads ? 1 : 0);
     if (leads) return;
     // Another gateway is the observer now, so remove the gauges instead of leaving them stale.
@@ -139,7 +139,7 @@ export class LedgerMetrics {
     this.#recent = [];
   }
 
-  standing(lag: number, fill: number): void {
+  setLag(lag: number, fill: number): void {
     this.#gauges.lag.set(Math.max(lag, 0));
     this.#gauges.fill.set(fill);
   }
@@ -180,7 +180,7 @@ export class LedgerMetrics {
   }
 
   /** Records what a reorganization removed, so that it is not counted twice when it reappears. */
-  takenBack({ blocks, transactions }: TakenBack): void {
+  reorganized({ blocks, transactions }: RemovedBlocks): void {
     this.#reorganizations.inc();
     for (const { proposer, round, committers, missed, gas } of blocks) {
       this.#owe(this.#blocks, this.#label(proposer), 1);
@@ -218,10 +218,10 @@ export class LedgerMetrics {
     difference.reset();
     const declared = this.#declared.validators();
     if (declared === undefined) return;
-    const tell = (address: string, which: 'undeclared' | 'missing') =>
+    const setDifference = (address: string, which: 'undeclared' | 'missing') =>
       difference.set({ ...this.#label(address), difference: which }, 1);
-    for (const one of validators) if (!declared.includes(one)) tell(one, 'undeclared');
-    for (const one of declared) if (!validators.includes(one)) tell(one, 'missing');
+    for (const one of validators) if (!declared.includes(one)) setDifference(one, 'undeclared');
+    for (const one of declared) if (!validators.includes(one)) setDifference(one, 'missing');
   }
 
   #label(address: string): { validator: string; member: string } {

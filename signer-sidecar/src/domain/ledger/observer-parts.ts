@@ -16,7 +16,7 @@ export interface ObserverOptions {
   skipBlocks: number;
   leaseSeconds: number;
   /** Polling interval when no new head arrives. */
-  lookMs: number;
+  pollMs: number;
   /** Delay after a failure. */
   retryMs: number;
   retentionDays: number;
@@ -27,7 +27,7 @@ export const defaultObserver: ObserverOptions = {
   batchTransactions: 2_000,
   skipBlocks: 1_000,
   leaseSeconds: 15,
-  lookMs: 2_000,
+  pollMs: 2_000,
   retryMs: 2_000,
   retentionDays: 400,
 };

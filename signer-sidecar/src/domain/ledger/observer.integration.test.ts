@@ -49,14 +49,14 @@ describe('ledger observer', () => {
     await chain.mine(3);
     // The Istanbul mix hash makes anvil's unsealed blocks claim to be sealed.
     const mixHash = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';
-    const liar: ChainClient = {
+    const faultyNode: ChainClient = {
       call: (method, params) => chain.client.call(method, params),
       batch: async (calls) => {
         const answers = await chain.client.batch(calls);
         return answers.map((answer) => ({ ...answer, result: { ...(answer as { result: object }).result, mixHash } }));
       },
     };
-    const one = observe(liar, store);
+    const one = observe(faultyNode, store);
     await expect(one.settle()).rejects.toMatchObject({ reason: 'extra-data' });
     expect(await one.metric('quorum_ledger_lag_blocks')).toBe((await chain.head()) + 1);
     expect(await one.metric('quorum_ledger_block')).toBeUndefined();
@@ -99,12 +99,12 @@ describe('ledger observer', () => {
     const second = observe(chain.client, store, { holder: 'node-1/1', leaseSeconds: 5 });
     await first.settle();
     await chain.mine(2);
-    expect(await second.observer.turn()).toBe(false);
-    expect([first.observer.leads, second.observer.leads]).toEqual([true, false]);
+    expect(await second.observer.step()).toBe(false);
+    expect([first.observer.isLeader, second.observer.isLeader]).toEqual([true, false]);
     await new Promise((resolve) => setTimeout(resolve, 5_100)); // The first observer is stuck, and its lease expires.
     await second.settle();
     await first.settle();
-    expect([first.observer.leads, second.observer.leads]).toEqual([false, true]);
+    expect([first.observer.isLeader, second.observer.isLeader]).toEqual([false, true]);
     await complete();
     expect(await first.metric('quorum_ledger_leader')).toBe(0);
     expect(await first.metric('quorum_ledger_block')).toBeUndefined();
@@ -122,7 +122,7 @@ describe('ledger observer', () => {
       await chain.mine();
     }
     const work = async ({ observer }: typeof first) => {
-      for (let turn = 0; turn < 60; turn += 1) await observer.turn().catch(() => undefined);
+      for (let turn = 0; turn < 60; turn += 1) await observer.step().catch(() => undefined);
     };
     await Promise.all([work(first), work(second)]);
     const { transactions } = await complete();
@@ -133,8 +133,8 @@ describe('ledger observer', () => {
   test('jumps to the head when far behind and backfills the gap', async () => {
     await chain.mine(60);
     const one = observe(chain.client, store, { skipBlocks: 20, batchBlocks: 10 });
-    await one.observer.turn();
-    await one.observer.turn();
+    await one.observer.step();
+    await one.observer.step();
     const head = await chain.head();
     expect(await one.metric('quorum_ledger_block')).toBeGreaterThan(head - 10);
     await one.settle();
@@ -248,7 +248,7 @@ describe('ledger observer', () => {
   test('refuses a database that holds another chain', async () => {
     await observe(chain.client, store, { chainKey: 'one' }).settle();
     const other = observe(chain.client, store, { chainKey: 'other' });
-    await expect(other.observer.turn()).rejects.toThrow(OtherChainError);
+    await expect(other.observer.step()).rejects.toThrow(OtherChainError);
   });
 
   test('stamps events with block time, regardless of the local clock', async () => {
@@ -274,8 +274,8 @@ describe('ledger observer with a faulty node', () => {
   });
 
   test('indexes the existing blocks when the node claims a higher head', async () => {
-    const liar = through((method, _, result) => (method === 'eth_blockNumber' ? '0xffffff' : result));
-    const one = observe(liar, store, { skipBlocks: 0x1000000 });
+    const faultyNode = through((method, _, result) => (method === 'eth_blockNumber' ? '0xffffff' : result));
+    const one = observe(faultyNode, store, { skipBlocks: 0x1000000 });
     await one.settle();
     await complete();
     await chain.mine(1);

@@ -65,7 +65,7 @@ export class Observer {
   }
 
   /** Whether this observer holds the lease. */
-  get leads(): boolean {
+  get isLeader(): boolean {
     return this.#leads;
   }
 
@@ -83,9 +83,9 @@ export class Observer {
   async #run(): Promise<void> {
     while (!this.#stopped) {
       try {
-        const progress = await this.turn();
+        const progress = await this.step();
         this.#lastFailure = undefined;
-        if (!progress) await this.#parts.heads.next(this.#options.lookMs);
+        if (!progress) await this.#parts.heads.next(this.#options.pollMs);
       } catch (error) {
         this.#failed(error);
         await this.#parts.heads.next(this.#options.retryMs);
@@ -111,7 +111,7 @@ export class Observer {
   }
 
   /** Indexes one batch at the head and one of a backfill or rescan. @returns whether more work is ready */
-  async turn(): Promise<boolean> {
+  async step(): Promise<boolean> {
     if (!(await this.#hasLease())) return false;
     const now = performance.now();
     if (this.#scans === undefined || now - this.#scansAt > REFRESH_MS) {
@@ -129,16 +129,16 @@ export class Observer {
     if (top - head.next > this.#options.skipBlocks) return this.#skip(head, top);
     // A rescan may extend beyond the head. Blocks that do not exist yet must not block the other scans.
     const end = ({ last }: Scan) => Math.min(last!, top);
-    const standing = () => {
+    const reportLag = () => {
       const left = others.reduce((sum, scan) => sum + Math.max(end(scan) - scan.next + 1, 0), 0);
-      this.#parts.metrics.standing(top - head.next + 1, left);
+      this.#parts.metrics.setLag(top - head.next + 1, left);
     };
     // Report the lag before advancing too, because advancing throws if the next block is rejected.
-    standing();
+    reportLag();
     const moved = await this.#advance(head, top);
     const other = others.find((scan) => scan.next <= end(scan));
     const filled = other !== undefined && (await this.#advance(other, end(other)));
-    standing();
+    reportLag();
     return (moved && head.next <= top) || filled || this.#checking;
   }
 
@@ -186,7 +186,7 @@ export class Observer {
   #lead(leads: boolean): void {
     if (leads !== this.#leads) this.#scans = undefined;
     this.#leads = leads;
-    this.#parts.metrics.leads(leads);
+    this.#parts.metrics.setLeader(leads);
   }
 
   /** @returns whether the scan made progress */
@@ -289,7 +289,7 @@ export class Observer {
     const { node } = this.#parts;
     const id = `${fork + 1}/reorganization/${scan.previous!.hash}`;
     await store.events([{ id, time, event: 'reorganization', node, subject: String(fork + 1), detail: { depth } }]);
-    metrics.takenBack(gone);
+    metrics.reorganized(gone);
     log.warn({ block: fork + 1, depth }, 'the chain was reorganized');
     this.#scans = undefined;
   }

@@ -69,15 +69,15 @@ function watch(start: string[] | undefined, ready = true) {
     output: { write: async (texts) => void lines.push(...texts.map((text) => JSON.parse(text))) },
     now: () => (state.now += 1_000),
   });
-  const told = () => lines.splice(0).map(({ event, member }) => [event, member]);
-  return { state, watcher, lines, told, metric: (name: string, of = {}) => metricOf(registry, name, of) };
+  const takeEvents = () => lines.splice(0).map(({ event, member }) => [event, member]);
+  return { state, watcher, lines, told: takeEvents, metric: (name: string, of = {}) => metricOf(registry, name, of) };
 }
 const rows = () =>
   store.query<{ event: string; member: string | null }>('SELECT event, member FROM ledger_events ORDER BY time, id');
 
 test('reports each connect and disconnect once, with key, address and member, and counts unknown peers', async () => {
-  const { state, watcher, lines, told, metric } = watch(['bravo-member']);
-  await watcher.look();
+  const { state, watcher, lines, told: takeEvents, metric } = watch(['bravo-member']);
+  await watcher.poll();
   expect(lines[0]).toMatchObject({
     event: 'peer_connected',
     subject: key('bravo-member'),
@@ -86,12 +86,12 @@ test('reports each connect and disconnect once, with key, address and member, an
     address: '10.0.0.1:30303',
     direction: 'inbound',
   });
-  told();
-  await watcher.look();
-  expect(told().filter(([event]) => event !== 'peer_present')).toEqual([]);
+  takeEvents();
+  await watcher.poll();
+  expect(takeEvents().filter(([event]) => event !== 'peer_present')).toEqual([]);
   state.peers = ['stranger'];
-  await watcher.look();
-  expect(told()).toEqual([
+  await watcher.poll();
+  expect(takeEvents()).toEqual([
     ['peer_connected', undefined],
     ['peer_lost', 'bravo-member'],
   ]);
@@ -103,52 +103,52 @@ test('reports each connect and disconnect once, with key, address and member, an
 });
 
 test('reports no lost peers while the node does not respond', async () => {
-  const { state, watcher, told, metric } = watch(['bravo-member', 'charlie-member']);
-  await watcher.look();
-  told();
+  const { state, watcher, told: takeEvents, metric } = watch(['bravo-member', 'charlie-member']);
+  await watcher.poll();
+  takeEvents();
   state.peers = undefined;
-  await expect(watcher.look()).rejects.toThrow('does not answer');
-  expect(told()).toEqual([]);
+  await expect(watcher.poll()).rejects.toThrow('does not answer');
+  expect(takeEvents()).toEqual([]);
   expect(await metric('quorum_node_peers')).toBe(2);
   state.now += 30_000;
   expect(await metric('quorum_node_peers')).toBeUndefined(); // Stale values are not exported.
   expect(await metric('quorum_node_peer_connected', { peer: 'bravo-member' })).toBeUndefined();
   state.peers = ['bravo-member'];
-  await watcher.look();
-  expect(told()).toEqual([['peer_lost', 'charlie-member']]);
+  await watcher.poll();
+  expect(takeEvents()).toEqual([['peer_lost', 'charlie-member']]);
   expect(await metric('quorum_node_peers')).toBe(1);
 });
 
 test('reports only the peers that changed during a restart', async () => {
-  await watch(['bravo-member', 'charlie-member']).watcher.look();
-  const { watcher, told } = watch(['charlie-member']);
-  await watcher.look();
-  expect(told().filter(([event]) => event !== 'peer_present')).toEqual([['peer_lost', 'bravo-member']]);
+  await watch(['bravo-member', 'charlie-member']).watcher.poll();
+  const { watcher, told: takeEvents } = watch(['charlie-member']);
+  await watcher.poll();
+  expect(takeEvents().filter(([event]) => event !== 'peer_present')).toEqual([['peer_lost', 'bravo-member']]);
 });
 
 test('buffers events during a database outage and stores them once', async () => {
   const { state, watcher } = watch(['bravo-member'], false);
-  await watcher.look();
+  await watcher.poll();
   for (let flap = 0; flap < 3; flap += 1) {
     state.peers = [];
-    await watcher.look();
+    await watcher.poll();
     state.peers = ['bravo-member'];
-    await watcher.look();
+    await watcher.poll();
   }
   expect(await rows()).toEqual([]);
   state.ready = true;
-  await watcher.look();
-  await watcher.look();
+  await watcher.poll();
+  await watcher.poll();
   const events = (await rows()).map(({ event }) => event);
   expect(events.filter((event) => event === 'peer_connected')).toHaveLength(4);
   expect(events.filter((event) => event === 'peer_lost')).toHaveLength(3);
 });
 
 test('repeats connected peers daily, so that retention does not drop them', async () => {
-  const { state, watcher, told } = watch(['bravo-member']);
-  await watcher.look();
-  told();
+  const { state, watcher, told: takeEvents } = watch(['bravo-member']);
+  await watcher.poll();
+  takeEvents();
   state.now += 86_400_000;
-  await watcher.look();
-  expect(told()).toEqual([['peer_present', 'bravo-member']]);
+  await watcher.poll();
+  expect(takeEvents()).toEqual([['peer_present', 'bravo-member']]);
 });

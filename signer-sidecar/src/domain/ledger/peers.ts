@@ -43,7 +43,7 @@ export class PeerWatcher {
   /** Makes event IDs unique across restarts. */
   readonly #start: string;
   #peers: Map<string, Peer> | undefined;
-  #seenAt = 0;
+  #polledAt = 0;
   #known: Set<string> | undefined;
   #waiting: ObservedEvent[] = [];
   #sequence = 0;
@@ -62,14 +62,14 @@ export class PeerWatcher {
   }
 
   start(everyMs = 5_000): void {
-    const turn = () => {
-      this.#running = this.look()
+    const tick = () => {
+      this.#running = this.poll()
         .catch((error: unknown) => this.#parts.log.debug({ err: error }, "failed to check the node's peers"))
         .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
         });
     };
-    turn();
+    tick();
   }
 
   async stop(): Promise<void> {
@@ -79,11 +79,11 @@ export class PeerWatcher {
   }
 
   /** Polls the node's peers and reports the changes. If the node does not respond, no peer is reported as lost. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { chain, context, output, store, members } = this.#parts;
     const now = await readPeers(chain);
     this.#own ??= idOf(((await chain.call('admin_nodeInfo', [])) as { enode?: string }).enode);
-    await this.#remember();
+    await this.#loadStoredPeers();
     const before = this.#peers;
     const events: ObservedEvent[] = [];
     const add = (event: string, id: string, peer?: Peer) => events.push(this.#event(event, id, peer));
@@ -94,7 +94,7 @@ export class PeerWatcher {
       for (const [id, peer] of now) if (!events.some(({ subject }) => subject === id)) add('peer_present', id, peer);
     }
     this.#peers = now;
-    this.#seenAt = this.#now();
+    this.#polledAt = this.#now();
     this.#known = undefined;
     await output.write(
       events.map(({ time, id, event, subject, member, detail }) => {
@@ -113,7 +113,7 @@ export class PeerWatcher {
   }
 
   /** Loads the last stored peers before the first poll, so that peers lost during a restart are reported. */
-  async #remember(): Promise<void> {
+  async #loadStoredPeers(): Promise<void> {
     const { store, context } = this.#parts;
     if (this.#peers !== undefined || this.#known !== undefined || store === undefined || !store.ready()) return;
     this.#known = new Set(await store.peersOf(context.node));
@@ -135,7 +135,7 @@ export class PeerWatcher {
 
   /** Returns the peers for metrics, or undefined if the node has not responded recently. */
   #fresh(): Map<string, Peer> | undefined {
-    return this.#now() - this.#seenAt > FRESH_MS ? undefined : this.#peers;
+    return this.#now() - this.#polledAt > FRESH_MS ? undefined : this.#peers;
   }
 
   #metrics(registry: Registry): void {

@@ -47,9 +47,9 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     };
     await load(20);
     for (let crash = 0; crash < 3; crash += 1) {
-      const away = postgres.kill();
+      const killed = postgres.kill();
       await load(10);
-      await away;
+      await killed;
       await load(10);
       const memory = process.memoryUsage().heapUsed;
       await sleep(500);
@@ -78,11 +78,12 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
 
   test('holds only one batch during a ten-minute database outage, then catches up', async () => {
     const store = await open();
-    const asked: number[] = [];
+    const requested: number[] = [];
     const watched: ChainClient = {
       call: (method, params) => chain.client.call(method, params),
       batch: (calls) => {
-        for (const { method, params } of calls) if (method === 'eth_getBlockByNumber') asked.push(Number(params[0]));
+        for (const { method, params } of calls)
+          if (method === 'eth_getBlockByNumber') requested.push(Number(params[0]));
         return chain.client.batch(calls);
       },
     };
@@ -101,7 +102,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
       skew += 2_000;
     }
     await sleep(500);
-    expect(Math.max(...asked)).toBeLessThanOrEqual(before + 20); // At most one batch.
+    expect(Math.max(...requested)).toBeLessThanOrEqual(before + 20); // At most one batch.
     expect(new Set(one.texts).size).toBe(one.texts.length); // The batch was logged once despite the retries.
     await postgres.run();
     await until(async () => (await one.metric('quorum_ledger_block')) === before + 300, 60_000);
@@ -140,12 +141,12 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
 
   test("creates a month's partitions once when several gateways write concurrently", async () => {
     const stores = await Promise.all(Array.from({ length: 6 }, open));
-    const said = async (year: number) => {
+    const writeEvents = async (year: number) => {
       const time = `${year}-01-01T00:00:00.000Z`;
       const event = { id: time, time, event: 'peer_lost', node: 'alpha', subject: '0x04', detail: {} };
       await Promise.all(stores.map((store) => new LedgerStore(store).events([event])));
     };
-    for (let year = 2040; year < 2070; year += 1) await said(year);
+    for (let year = 2040; year < 2070; year += 1) await writeEvents(year);
     expect(await number(stores[0]!, `pg_class WHERE relname ~ '^ledger_events_20[456]._01$' AND relkind = 'r'`)).toBe(
       30,
     );

@@ -5,7 +5,7 @@
  */
 
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
-import { askInParts } from '../../adapters/geth/receipts.ts';
+import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { isPrivateV } from '../forward/private-reads.ts';
@@ -37,7 +37,7 @@ async function privateReceipts(
   const receipts: (RpcReceipt | null | undefined)[] = [];
   for (let at = 0; at < hashes.length; at += 100) {
     const calls = hashes.slice(at, at + 100).map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const answer of await askInParts(state, calls)) {
+    for (const answer of await batchWithSplitting(state, calls)) {
       receipts.push('error' in answer ? undefined : (answer.result as RpcReceipt | null));
     }
   }

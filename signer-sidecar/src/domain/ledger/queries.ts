@@ -1,18 +1,18 @@
 /** Queries for the six ledger reports that the security framework requires. */
 
-import type { Answer, Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import type { LedgerQueryName, LedgerQueryResult } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 /**
  * Runs a report. `since` is inclusive and `until` exclusive. They refer to block times, or to the gateway's clock for
  * connections.
  */
-export async function ask(
+export async function queryReport(
   store: Queries,
   organization: string,
-  question: Question,
+  question: LedgerQueryName,
   { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit: number },
-): Promise<Answer> {
+): Promise<LedgerQueryResult> {
   const rows = await store.query<Record<string, unknown>>(
     `SELECT * FROM ledger_${question}_between($1::timestamptz, $2::timestamptz) LIMIT ${limit + 1}`,
     [since ?? '-infinity', until ?? 'infinity'],

@@ -22,7 +22,7 @@ test('reads fewer blocks when the response is too large, and fails if a single b
 
 test("splits receipt requests that exceed another gateway's batch limit", async () => {
   const transactions = Array.from({ length: 250 }, (_, index) => ({ hash: `0x${index.toString(16)}` }));
-  const door: ChainClient = {
+  const gateway: ChainClient = {
     call: async () => null,
     batch: async (calls) => {
       if (calls.length > 100) throw tooLargeForNode();
@@ -31,7 +31,7 @@ test("splits receipt requests that exceed another gateway's batch limit", async 
       }));
     },
   };
-  const [full] = await new BlockReader(door).read(7, 7, 2_000);
+  const [full] = await new BlockReader(gateway).read(7, 7, 2_000);
   expect(full!.receipts.map(({ transactionHash }) => transactionHash)).toEqual(transactions.map(({ hash }) => hash));
 });
 

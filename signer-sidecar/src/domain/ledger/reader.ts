@@ -1,8 +1,8 @@
 /** Reads blocks and their receipts from a node, in batches bounded by transaction count. */
 
-import { WORTH_A_BLOCK } from '../../adapters/geth/block-receipts.ts';
-import { askInParts } from '../../adapters/geth/receipts.ts';
-import { type ChainClient, isTooMuch, type UpstreamAnswer } from '../../adapters/geth/upstream.ts';
+import { MIN_RECEIPTS_PER_BLOCK } from '../../adapters/geth/block-receipts.ts';
+import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
+import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from './events.ts';
 
 /** Receipts per request. */
@@ -34,13 +34,13 @@ export class BlockReader {
    */
   async read(from: number, to: number, maxTransactions: number): Promise<FullBlock[]> {
     const numbers = Array.from({ length: to - from + 1 }, (_, index) => from + index);
-    let answers: UpstreamAnswer[];
+    let answers: UpstreamResponse[];
     try {
       answers = await this.#chain.batch(
         numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
       );
     } catch (error) {
-      if (to === from || !isTooMuch(error)) throw error;
+      if (to === from || !isBatchTooLarge(error)) throw error;
       return this.read(from, from + ((to - from) >> 1), maxTransactions);
     }
     const blocks: RpcBlock[] = [];
@@ -61,7 +61,7 @@ export class BlockReader {
   /** Fetches a large block's receipts in one call if the node supports it, and batches all other receipts. */
   async #withReceipts(blocks: readonly RpcBlock[]): Promise<FullBlock[]> {
     const whole = new Map<RpcBlock, RpcReceipt[]>();
-    for (const block of blocks.filter(({ transactions }) => transactions.length >= WORTH_A_BLOCK)) {
+    for (const block of blocks.filter(({ transactions }) => transactions.length >= MIN_RECEIPTS_PER_BLOCK)) {
       const receipts = await this.#chain.blockReceipts?.(block.transactions[0]!.hash);
       if (receipts !== undefined) whole.set(block, receipts);
     }
@@ -83,7 +83,7 @@ export class BlockReader {
     const all: RpcReceipt[] = [];
     for (let at = 0; at < hashes.length; at += RECEIPTS_AT_ONCE) {
       const part = hashes.slice(at, at + RECEIPTS_AT_ONCE);
-      const answers = await askInParts(
+      const answers = await batchWithSplitting(
         this.#chain,
         part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] })),
       );
@@ -98,7 +98,7 @@ export class BlockReader {
   }
 }
 
-function resultOf(answer: UpstreamAnswer): unknown {
+function resultOf(answer: UpstreamResponse): unknown {
   if ('error' in answer) throw new MalformedBlockError(`the node returned an error: ${answer.error.message}`);
   return answer.result ?? null;
 }

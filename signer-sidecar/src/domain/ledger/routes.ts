@@ -1,11 +1,15 @@
 /** REST routes of the ledger: the six reports and rescans. */
 
-import { type Answer, QUESTIONS, type Question } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import {
+  LEDGER_QUERIES,
+  type LedgerQueryName,
+  type LedgerQueryResult,
+} from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { z } from 'zod';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
-import { ask } from './queries.ts';
+import { queryReport } from './queries.ts';
 import { LedgerStore } from './store.ts';
 
 const MAX_ROWS = 10_000;
@@ -28,7 +32,7 @@ const reportQuery = z.strictObject({
 
 const reportSchema = z
   .strictObject({
-    question: z.enum(QUESTIONS),
+    question: z.enum(LEDGER_QUERIES),
     organization: z.string(),
     since: z.string().exactOptional(),
     until: z.string().exactOptional(),
@@ -36,7 +40,7 @@ const reportSchema = z
     rows: z.array(z.record(z.string(), z.unknown())).meta({ description: 'The columns depend on the report.' }),
     more: z.boolean().meta({ description: 'Whether rows were omitted because of `limit`.' }),
   })
-  .meta({ id: 'LedgerReport' }) satisfies z.ZodType<Answer>;
+  .meta({ id: 'LedgerReport' }) satisfies z.ZodType<LedgerQueryResult>;
 
 /** Scopes for reading reports and for requesting rescans. */
 export const READ_SCOPE = 'ledger:read';
@@ -48,13 +52,13 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     path: '/v1/ledger/{question}',
     scope: READ_SCOPE,
     summary: 'Returns a ledger report for a time range: accounts, nodes, rates, contracts, connections or consensus.',
-    params: z.object({ question: z.enum(QUESTIONS).meta({ description: 'The report to return.' }) }),
+    params: z.object({ question: z.enum(LEDGER_QUERIES).meta({ description: 'The report to return.' }) }),
     query: reportQuery,
     answers: { 200: { description: 'The report.', body: reportSchema } },
     handle: async ({ params, query }) => {
-      const name = params.question as Question;
-      if (!QUESTIONS.includes(name)) {
-        throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${QUESTIONS.join(', ')}.` });
+      const name = params.question as LedgerQueryName;
+      if (!LEDGER_QUERIES.includes(name)) {
+        throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${LEDGER_QUERIES.join(', ')}.` });
       }
       const parsed = reportQuery.safeParse(Object.fromEntries(query));
       if (!parsed.success) {
@@ -62,7 +66,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
           action: 'For example ?since=2026-01-31T00:00:00Z&limit=100',
         });
       }
-      return { status: 200, body: await ask(store, organization, name, parsed.data) };
+      return { status: 200, body: await queryReport(store, organization, name, parsed.data) };
     },
   });
   const rescan = route({

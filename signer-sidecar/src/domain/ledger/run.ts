@@ -2,7 +2,7 @@
  * Wires up a gateway's ledger: the observer if it has a database, and peer events and metrics regardless.
  */
 
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
@@ -19,10 +19,10 @@ import { Observer } from './observer.ts';
 import { PeerWatcher } from './peers.ts';
 import { PrivateOutcomes } from './private-outcomes.ts';
 import { LedgerStore } from './store.ts';
-import { ManagerWatcher } from './transaction-manager.ts';
+import { TesseraWatcher } from './transaction-manager.ts';
 
 export interface LedgerParts {
-  config: DoorConfig;
+  config: GatewayConfig;
   /** The pod's own node, or the organization's nodes if the pod has none. */
   chain: ChainClient;
   state?: PrivateState | undefined;
@@ -55,9 +55,9 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
     ? new PeerWatcher({ chain, members, output, context, registry, log, store: tables })
     : undefined;
   peers?.start();
-  const manager =
-    config.tessera && new ManagerWatcher({ config: config.tessera, context, output, registry, store: tables });
-  manager?.start();
+  const tesseraWatcher =
+    config.tessera && new TesseraWatcher({ config: config.tessera, context, output, registry, store: tables });
+  tesseraWatcher?.start();
   const heads = new HeadSignal(tables === undefined ? undefined : config.upstream?.ws, log);
   const observer =
     tables === undefined
@@ -82,7 +82,7 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
   return {
     stop: async () => {
       heads.close();
-      await Promise.all([observer?.stop(), peers?.stop(), manager?.stop()]);
+      await Promise.all([observer?.stop(), peers?.stop(), tesseraWatcher?.stop()]);
       members.close();
     },
   };

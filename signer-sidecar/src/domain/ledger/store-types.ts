@@ -15,7 +15,7 @@ export interface Scan {
 }
 
 /** Stored rows of the blocks that a reorganization removed. */
-export interface TakenBack {
+export interface RemovedBlocks {
   readonly blocks: readonly { proposer: string; round: number; committers: string[]; missed: string[]; gas: string }[];
   readonly transactions: readonly { from: string; kind: string; contract: boolean; failed: boolean }[];
 }

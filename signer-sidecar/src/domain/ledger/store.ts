@@ -2,7 +2,7 @@
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { BlockEvents, Previous } from './events.ts';
 import { eventColumns, insert, STORE } from './store-sql.ts';
-import type { ObservedEvent, Scan, ScanKind, TakenBack } from './store-types.ts';
+import type { ObservedEvent, RemovedBlocks, Scan, ScanKind } from './store-types.ts';
 
 const TABLES = ['ledger_blocks', 'ledger_transactions', 'ledger_events'] as const;
 
@@ -136,7 +136,7 @@ export class LedgerStore {
   }
 
   /** Deletes the reorganized blocks from `from` on and moves the scan back there. @returns the deleted rows */
-  async rewind(scan: Scan, from: number): Promise<TakenBack> {
+  async rewind(scan: Scan, from: number): Promise<RemovedBlocks> {
     return this.#store.transaction(async (queries) => {
       const [before] = await queries.query<BeforeRow>(
         `SELECT hash, extract(epoch FROM time) AS timestamp, proposer FROM ledger_blocks WHERE block = $1`,
@@ -156,12 +156,12 @@ export class LedgerStore {
         [from, previous, scan.id, scan.next],
       );
       if (moved.length === 0) throw new CursorMovedError('the scan cursor was moved by another writer');
-      const transactions = await queries.query<TakenBack['transactions'][0]>(
+      const transactions = await queries.query<RemovedBlocks['transactions'][0]>(
         `SELECT "from", kind, contract IS NOT NULL AS contract, status = 0 AS failed FROM ledger_transactions
          WHERE block BETWEEN $1 AND $2`,
         [from, scan.next - 1],
       );
-      const blocks = await queries.query<TakenBack['blocks'][0]>(
+      const blocks = await queries.query<RemovedBlocks['blocks'][0]>(
         `SELECT proposer, coalesce(round, 0) AS round, committers, missed, gas::text AS gas FROM ledger_blocks
          WHERE block BETWEEN $1 AND $2`,
         [from, scan.next - 1],

@@ -8,7 +8,7 @@ import { TestPki } from '../../../test/gateway/door-fixture.ts';
 import { metricOf, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { LedgerStore } from './store.ts';
-import { ManagerWatcher } from './transaction-manager.ts';
+import { TesseraWatcher } from './transaction-manager.ts';
 
 let pki: TestPki;
 let store: EmbeddedStore;
@@ -46,7 +46,7 @@ test('reports Tessera down after two failed polls and up again, once each, in th
   const { certFile, keyFile, organizationCaFile: caFile } = pki.tls;
   const registry = new Registry();
   const lines: Record<string, unknown>[] = [];
-  const watcher = new ManagerWatcher({
+  const watcher = new TesseraWatcher({
     config: {
       name: 'alpha-tessera',
       url: `https://localhost:${port}`,
@@ -61,8 +61,8 @@ test('reports Tessera down after two failed polls and up again, once each, in th
   expect(await gauge()).toBeUndefined();
   const events = () => lines.map(({ event }) => event);
   await up();
-  await watcher.look();
-  await watcher.look();
+  await watcher.poll();
+  await watcher.poll();
   expect(events()).toEqual(['tessera_up']);
   expect(lines[0]).toMatchObject({
     member: 'alpha-tessera',
@@ -71,14 +71,14 @@ test('reports Tessera down after two failed polls and up again, once each, in th
   });
   expect(await gauge()).toBe(1);
   await down();
-  await watcher.look();
+  await watcher.poll();
   expect(events()).toEqual(['tessera_up']); // One failure may be a restart.
-  await watcher.look();
-  await watcher.look();
+  await watcher.poll();
+  await watcher.poll();
   expect(events()).toEqual(['tessera_up', 'tessera_down']);
   expect(await gauge()).toBe(0);
   await up();
-  await watcher.look();
+  await watcher.poll();
   expect(events()).toEqual(['tessera_up', 'tessera_down', 'tessera_up']);
   const rows = await store.query<{ event: string }>('SELECT event FROM ledger_events ORDER BY time, id');
   expect(rows.map(({ event }) => event).sort()).toEqual(['tessera_down', 'tessera_up', 'tessera_up']);

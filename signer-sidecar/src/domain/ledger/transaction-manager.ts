@@ -13,9 +13,9 @@ import type { ObservedEvent } from './store-types.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Consecutive failed polls until Tessera counts as down, so that a quick restart is not reported. */
-const LOOKS = 2;
+const FAILURES_UNTIL_DOWN = 2;
 
-export interface ManagerWatcherParts {
+export interface TesseraWatcherParts {
   config: TesseraConfig;
   context: LineContext;
   output: LineOutput;
@@ -23,8 +23,8 @@ export interface ManagerWatcherParts {
   store?: LedgerStore | undefined;
 }
 
-export class ManagerWatcher {
-  readonly #parts: ManagerWatcherParts;
+export class TesseraWatcher {
+  readonly #parts: TesseraWatcherParts;
   readonly #gauge: Gauge;
   #up: boolean | undefined;
   #failures = 0;
@@ -33,7 +33,7 @@ export class ManagerWatcher {
   #stopped = false;
   #running: Promise<void> = Promise.resolve();
 
-  constructor(parts: ManagerWatcherParts) {
+  constructor(parts: TesseraWatcherParts) {
     this.#parts = parts;
     this.#gauge = new Gauge({
       name: 'quorum_node_tessera_up',
@@ -44,14 +44,14 @@ export class ManagerWatcher {
   }
 
   start(everyMs = 5_000): void {
-    const turn = () => {
-      this.#running = this.look()
+    const tick = () => {
+      this.#running = this.poll()
         .catch(() => undefined)
         .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
         });
     };
-    turn();
+    tick();
   }
 
   async stop(): Promise<void> {
@@ -60,15 +60,15 @@ export class ManagerWatcher {
     await this.#running;
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { config, context, output, store } = this.#parts;
-    const up = await answers(config);
+    const up = await upcheck(config);
     this.#failures = up ? 0 : this.#failures + 1;
-    const told = up ? true : this.#failures >= LOOKS ? false : this.#up;
-    if (told !== undefined && told !== this.#up) {
-      this.#up = told;
-      this.#gauge.set(told ? 1 : 0);
-      const event = told ? 'tessera_up' : 'tessera_down';
+    const reported = up ? true : this.#failures >= FAILURES_UNTIL_DOWN ? false : this.#up;
+    if (reported !== undefined && reported !== this.#up) {
+      this.#up = reported;
+      this.#gauge.set(reported ? 1 : 0);
+      const event = reported ? 'tessera_up' : 'tessera_down';
       const time = new Date().toISOString();
       const { node } = context;
       const id = `${node}/${event}/${time}`;
@@ -88,7 +88,7 @@ export class ManagerWatcher {
 }
 
 /** Sends `GET /upcheck` over mutual TLS. Reads the files on each call to pick up renewed certificates. */
-function answers({ url, tls }: TesseraConfig): Promise<boolean> {
+function upcheck({ url, tls }: TesseraConfig): Promise<boolean> {
   return new Promise((resolve) => {
     try {
       const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => readFileSync(file, 'utf8'));

@@ -15,10 +15,10 @@ import type { AuditLog } from '../audit/log.ts';
 export interface SealerOptions {
   everyLines: number;
   everySeconds: number;
-  lookMs: number;
+  pollMs: number;
 }
 
-export const defaultSealer: SealerOptions = { everyLines: 10_000, everySeconds: 300, lookMs: 10_000 };
+export const defaultSealer: SealerOptions = { everyLines: 10_000, everySeconds: 300, pollMs: 10_000 };
 
 export interface SealerParts {
   chained: ChainedLog;
@@ -46,10 +46,10 @@ export class LogSealer {
 
   start(): void {
     const turn = () => {
-      this.#running = this.look()
+      this.#running = this.sealIfDue()
         .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'failed to create a log checkpoint; retrying'))
         .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();
+          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.pollMs).unref();
         });
     };
     turn();
@@ -63,7 +63,7 @@ export class LogSealer {
     await this.seal().catch(() => undefined);
   }
 
-  async look(): Promise<void> {
+  async sealIfDue(): Promise<void> {
     const { everyLines, everySeconds } = this.#options;
     const fresh = this.#parts.chained.head().sequence - this.#sealed;
     const old = performance.now() - this.#sealedAt > everySeconds * 1000;

@@ -56,8 +56,8 @@ export function checkPolicies(
   if (governing.length === 0) {
     return { kind: 'allowed', permits: [{ rule: `no policy names account ${account.name}`, budgets: [] }] };
   }
-  const candidates = governing.filter((policy) => isFor(policy, caller));
-  if (candidates.length === 0) return { kind: 'refused', refusals: [nobodys(account, caller)] };
+  const candidates = governing.filter((policy) => appliesTo(policy, caller));
+  if (candidates.length === 0) return { kind: 'refused', refusals: [noMatchingPolicy(account, caller)] };
   const permits: Permit[] = [];
   const refusals: { refusal: Refusal; passed: number }[] = [];
   for (const policy of candidates) {
@@ -73,11 +73,11 @@ export function checkPolicies(
 }
 
 /** Returns the wei that count against a policy's limits. Excludes gas while its cost is unknown. */
-export function takenBy(intent: Intent): bigint {
+export function chargedWei(intent: Intent): bigint {
   return intent.kind === 'transaction' ? (intent.cost ?? intent.value) : 0n;
 }
 
-function isFor({ everyone, users, roles }: CompiledPolicy, { identity }: PolicyCaller): boolean {
+function appliesTo({ everyone, users, roles }: CompiledPolicy, { identity }: PolicyCaller): boolean {
   if (everyone) return true;
   if (identity.roles?.some((role) => roles.has(role))) return true;
   return users.some(
@@ -85,7 +85,7 @@ function isFor({ everyone, users, roles }: CompiledPolicy, { identity }: PolicyC
   );
 }
 
-function nobodys({ name }: { name: string }, { identity }: PolicyCaller): Refusal {
+function noMatchingPolicy({ name }: { name: string }, { identity }: PolicyCaller): Refusal {
   return {
     rule: 'users',
     message: `no policy of account ${name} applies to this user`,
@@ -151,7 +151,7 @@ const hours: PolicyRule = ({ hours: windows, hoursText, timeZone }, _intent, tim
 
 const value: PolicyRule = (policy, intent) => {
   if (intent.kind !== 'transaction') return undefined;
-  const taken = takenBy(intent);
+  const taken = chargedWei(intent);
   for (const rule of ['maxValuePerTransaction', 'maxValuePerDay', 'maxValuePerUserAndDay'] as const) {
     const limit = policy[rule];
     if (limit !== undefined && taken > limit) {
@@ -180,7 +180,7 @@ function budgetsOf(
   intent: Intent,
   { day }: LocalTime,
 ): Budget[] {
-  if (takenBy(intent) === 0n) return [];
+  if (chargedWei(intent) === 0n) return [];
   const budgets: Budget[] = [];
   if (maxValuePerDay !== undefined) {
     budgets.push({ policy, rule: 'maxValuePerDay', day, user: '', limit: maxValuePerDay });

@@ -27,7 +27,7 @@ import {
 } from '../../../test/gateway/door-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { GROUPS_OMITTED } from '../../base/errors.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const STAFF = 'https://staff.alpha.example';
 const log = pino({ level: 'silent' });
@@ -36,7 +36,7 @@ const hsm = new MemoryHsm(5);
 let version = 0;
 let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-let door: RunningDoor;
+let gateway: RunningGateway;
 
 /** Updates the mount as kubelet does, by swapping the `..data` symlink. */
 function put(text: string, accounts?: string): void {
@@ -70,23 +70,23 @@ beforeAll(async () => {
     ],
     signer: testSigner(hsm.account, { policiesFile: join(mount, POLICIES_FILE) }),
   });
-  door = await startDoor(config, log, { hsm, store });
+  gateway = await startGateway(config, log, { hsm, store });
   await store.whenReady();
 });
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   pki?.remove();
   rmSync(mount, { recursive: true, force: true });
 });
 
 async function sign(roles: unknown[] = []) {
   const token = await issuer.token('alice', 'rpc://personal_sign', { roles });
-  return (await post(door.ports.door, pki, rpc('personal_sign', ['0x01', hsm.account.address]), { token })).body;
+  return (await post(gateway.ports.door, pki, rpc('personal_sign', ['0x01', hsm.account.address]), { token })).body;
 }
 
 async function ops(path: string) {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
-  return post(door.ports.ops, pki, '', { method: 'GET', path, client });
+  return post(gateway.ports.ops, pki, '', { method: 'GET', path, client });
 }
 
 test('signs nothing and is not ready while the policy file is missing', async () => {
@@ -143,7 +143,7 @@ test("maps an issuer's groups, up to the 200th, to granted scopes and policy rol
   declare({ name: 'letters', roles: ['staff:group-199'], methods: ['personal_sign'] });
   const signAs = async (iss: string, claims: object) => {
     const token = await issuer.token('alice', '', { iss, ...claims });
-    return (await post(door.ports.door, pki, rpc('personal_sign', ['0x01', hsm.account.address]), { token })).body;
+    return (await post(gateway.ports.door, pki, rpc('personal_sign', ['0x01', hsm.account.address]), { token })).body;
   };
   const groups = Array.from({ length: 200 }, (_, index) => `group-${index}`);
   await until(async () => (await signAs(STAFF, { groups: ['group-198'] })).error?.data.rule === 'users');

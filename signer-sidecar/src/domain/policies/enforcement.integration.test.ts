@@ -8,7 +8,7 @@ import type { z } from 'zod';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { until } from '../../../test/gateway/door-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import type { ChainClient, UpstreamAnswer } from '../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Store } from '../../adapters/store/store.ts';
@@ -20,7 +20,7 @@ import { PolicyEngine } from './engine.ts';
 
 const log = pino({ level: 'silent' });
 const CONTRACT = `0x${'c0'.repeat(20)}`;
-const calm = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
+const noRepair = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 
 /** Stand-in node that accepts everything, with free gas. */
 const chain: ChainClient = {
@@ -28,7 +28,7 @@ const chain: ChainClient = {
     if (method === 'eth_getBlockByNumber') return { gasLimit: '0x3938700' };
     return method === 'eth_getBalance' ? '0xffffffffffffffffffffffff' : '0x0';
   },
-  batch: async (calls): Promise<UpstreamAnswer[]> => calls.map(() => ({ result: null })),
+  batch: async (calls): Promise<UpstreamResponse[]> => calls.map(() => ({ result: null })),
 };
 
 let snapshot: PolicySnapshot | undefined;
@@ -58,7 +58,7 @@ class Sidecar {
         () => now,
       ),
       onRefusal: (rule) => this.refusals.push(rule),
-      repair: calm,
+      repair: noRepair,
       checkpoints: noCheckpoints,
     });
   }
@@ -69,7 +69,7 @@ class Sidecar {
     return this;
   }
 
-  ask(method: LocalMethod, params: unknown[], subject = 'alice'): Promise<unknown> {
+  request(method: LocalMethod, params: unknown[], subject = 'alice'): Promise<unknown> {
     const identity = {
       kind: 'token' as const,
       issuer: 'https://login.alpha.example',
@@ -91,7 +91,7 @@ class Sidecar {
   }
 
   send(value: bigint, subject?: string, changes?: object): Promise<unknown> {
-    return this.ask('eth_sendTransaction', [this.transaction(value, changes)], subject);
+    return this.request('eth_sendTransaction', [this.transaction(value, changes)], subject);
   }
 }
 
@@ -188,15 +188,15 @@ describe('one gateway', () => {
       ['eth_signTypedData_v4', [address, typed]],
     ];
     for (const [method, params] of calls) {
-      expect((await failed(sidecar.ask(method, params))).data).toMatchObject({
+      expect((await failed(sidecar.request(method, params))).data).toMatchObject({
         reason: 'policy_refused',
         rule: 'users',
       });
     }
     use({ name: 'typed', everyone: true, methods: ['eth_signTypedData_v4'], verifyingContracts: [CONTRACT] });
-    await sidecar.ask('eth_signTypedData_v4', [address, typed]);
+    await sidecar.request('eth_signTypedData_v4', [address, typed]);
     const elsewhere = { ...typed, domain: { verifyingContract: `0x${'0e'.repeat(20)}` } };
-    const refused = await failed(sidecar.ask('eth_signTypedData_v4', [address, elsewhere]));
+    const refused = await failed(sidecar.request('eth_signTypedData_v4', [address, elsewhere]));
     expect(refused.data.rule).toBe('verifyingContracts');
     expect(sidecar.hsm.signed).toBe(signed + 1);
   });
@@ -211,14 +211,14 @@ describe('one gateway', () => {
     await sidecar.send(4n);
     expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
     const before = sidecar.hsm.signed;
-    await sidecar.ask('eth_signTransaction', [sidecar.transaction(5n, { nonce: '0x99' })], 'bob');
+    await sidecar.request('eth_signTransaction', [sidecar.transaction(5n, { nonce: '0x99' })], 'bob');
     expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy daily']);
     expect(await failed(sidecar.send(2n))).toMatchObject({
       message: expect.stringMatching(/policy daily, maxValuePerDay: 2 wei .* 9 .*2026-01-07.* 10$/),
       data: { reason: 'policy_refused', policy: 'daily', rule: 'maxValuePerDay' },
     });
     expect((await entries(store)).at(-1)?.verdict.result).toBe('refused');
-    const alone = failed(sidecar.ask('eth_signTransaction', [sidecar.transaction(2n, { nonce: '0x99' })]));
+    const alone = failed(sidecar.request('eth_signTransaction', [sidecar.transaction(2n, { nonce: '0x99' })]));
     expect((await alone).data.rule).toBe('maxValuePerDay');
     expect(sidecar.hsm.signed).toBe(before + 1);
     await sidecar.send(1n);
@@ -249,11 +249,11 @@ describe('one gateway', () => {
       maxValuePerTransaction: '0',
     });
     const signed = sidecar.hsm.signed;
-    const dear = { gas: '0x5208', gasPrice: '0xffffffffffffffff' };
+    const expensive = { gas: '0x5208', gasPrice: '0xffffffffffffffff' };
     const message = `policy calls, maxValuePerTransaction: ${21_000n * (2n ** 64n - 1n)} wei, gas included, exceeds the limit of 0`;
     for (const work of [
-      () => sidecar.send(0n, 'alice', dear),
-      () => sidecar.ask('eth_signTransaction', [sidecar.transaction(0n, { ...dear, nonce: '0x99' })]),
+      () => sidecar.send(0n, 'alice', expensive),
+      () => sidecar.request('eth_signTransaction', [sidecar.transaction(0n, { ...expensive, nonce: '0x99' })]),
     ]) {
       expect(await failed(work())).toMatchObject({ message: `refused by policy: ${message}`, httpStatus: 403 });
       expect((await entries(store)).at(-1)?.verdict).toEqual({
@@ -333,7 +333,7 @@ describe.skipIf(postgresBinaries() === undefined)('two gateways with one Postgre
         const sidecar = sidecars[index % 2]!;
         const work =
           index % 10 === 0
-            ? sidecar.ask('eth_signTransaction', [sidecar.transaction(1n, { nonce: '0x999' })])
+            ? sidecar.request('eth_signTransaction', [sidecar.transaction(1n, { nonce: '0x999' })])
             : sidecar.send(1n, `user-${index % 7}`);
         return work.then(
           () => 'signed',

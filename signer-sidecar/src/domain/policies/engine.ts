@@ -7,14 +7,14 @@ import type { Intent } from '../../base/intent.ts';
 import { checkPolicies, type PolicyCaller, type PolicyVerdict } from './check.ts';
 
 /** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
-export type PoliciesInForce = PolicySnapshot & { readonly accounts?: DeclaredAccounts };
+export type LoadedPolicies = PolicySnapshot & { readonly accounts?: DeclaredAccounts };
 
 export class PolicyEngine {
-  readonly #snapshot: () => PoliciesInForce | undefined;
+  readonly #snapshot: () => LoadedPolicies | undefined;
   readonly #now: () => Date;
 
   /** @param snapshot returns the current policies; undefined until any are loaded, which refuses everything */
-  constructor(snapshot: () => PoliciesInForce | undefined, now: () => Date = () => new Date()) {
+  constructor(snapshot: () => LoadedPolicies | undefined, now: () => Date = () => new Date()) {
     this.#snapshot = snapshot;
     this.#now = now;
   }

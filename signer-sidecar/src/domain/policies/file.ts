@@ -8,7 +8,7 @@ import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { ACCOUNTS_FILE, parseAccounts, parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import type { Logger } from 'pino';
-import type { PoliciesInForce } from './engine.ts';
+import type { LoadedPolicies } from './engine.ts';
 
 export class PolicyFile {
   readonly #file: string;
@@ -17,7 +17,7 @@ export class PolicyFile {
   readonly #poll: NodeJS.Timeout;
   #settle: NodeJS.Timeout | undefined;
   #text: string | undefined;
-  #snapshot: PoliciesInForce | undefined;
+  #snapshot: LoadedPolicies | undefined;
   #loadedAt: string | undefined;
   #error: string | undefined;
   #failures = 0;
@@ -46,7 +46,7 @@ export class PolicyFile {
   }
 
   /** Returns the current policies, or undefined if no valid file was ever loaded. */
-  snapshot(): PoliciesInForce | undefined {
+  snapshot(): LoadedPolicies | undefined {
     return this.#snapshot;
   }
 

@@ -18,25 +18,25 @@ const named = (name: string) => compilePolicies([policy.parse({ name, everyone: 
 
 test('stores each distinct policy list once, under its SHA-256', async () => {
   let now = named('one');
-  const doors = [1, 2].map(() => new PolicyHistory(store, 'alpha', { snapshot: () => now }));
-  const look = () => Promise.all(doors.map((door) => door.look()));
-  await look();
+  const gateways = [1, 2].map(() => new PolicyHistory(store, 'alpha', { snapshot: () => now }));
+  const recordAll = () => Promise.all(gateways.map((gateway) => gateway.record()));
+  await recordAll();
   now = named('two');
-  await look();
+  await recordAll();
   now = named('one');
-  await look();
+  await recordAll();
   const rows = await store.query<{ hash: string; document: string }>('SELECT hash, document FROM policies');
   expect(rows.map(({ document }) => JSON.parse(document)[0].name).sort()).toEqual(['one', 'two']);
   for (const { hash, document } of rows) expect(createHash('sha256').update(document).digest('hex')).toBe(hash);
 });
 
 test('stores the policies on the next attempt after a database outage', async () => {
-  let away = true;
-  const query: EmbeddedStore['query'] = (...asked) =>
-    away ? Promise.reject(new Error('away')) : store.query(...asked);
-  const door = new PolicyHistory({ query }, 'bravo', { snapshot: () => named('later') });
-  await expect(door.look()).rejects.toThrow('away');
-  away = false;
-  await door.look();
+  let databaseDown = true;
+  const query: EmbeddedStore['query'] = (...args) =>
+    databaseDown ? Promise.reject(new Error('away')) : store.query(...args);
+  const gateway = new PolicyHistory({ query }, 'bravo', { snapshot: () => named('later') });
+  await expect(gateway.record()).rejects.toThrow('away');
+  databaseDown = false;
+  await gateway.record();
   expect(await store.query("SELECT hash FROM policies WHERE organization = 'bravo'")).toHaveLength(1);
 });

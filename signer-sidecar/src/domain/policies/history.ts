@@ -2,7 +2,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { PolicyFile } from './file.ts';
 
 /** Interval of the check for changed policies. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 
 /**
  * Stores every policy list that was in effect in table `policies`, so that the rules named in audit entries can be
@@ -23,7 +23,7 @@ export class PolicyHistory {
 
   /** Polls until `stop`. Failures are retried on the next poll. */
   start(): void {
-    this.#timer = setInterval(() => void this.look().catch(() => undefined), LOOK_MS).unref();
+    this.#timer = setInterval(() => void this.record().catch(() => undefined), POLL_MS).unref();
   }
 
   stop(): void {
@@ -31,7 +31,7 @@ export class PolicyHistory {
   }
 
   /** Stores the current policies if they changed since the last call. @throws StoreUnavailableError */
-  async look(): Promise<void> {
+  async record(): Promise<void> {
     const now = this.#file.snapshot();
     if (now === undefined || now.hash === this.#kept) return;
     await this.#queries.query(

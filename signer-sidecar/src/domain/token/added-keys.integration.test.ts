@@ -7,7 +7,7 @@ import { UserType } from 'graphene-pk11';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { TEST_PIN } from '../../../test/credentials/credentials-fixture.ts';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   OPERATOR_URI,
   post,
@@ -23,19 +23,19 @@ import { packDirectory } from '../../adapters/hsm/tar.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { createLogger } from '../../base/log.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
-import { growTokens } from './create.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { addKeysToArchive } from './create.ts';
 import { withModule } from './logins.ts';
 
 const log = createLogger('silent', 'door');
-const patience = { timeout: 30_000, interval: 100 };
+const waitOptions = { timeout: 30_000, interval: 100 };
 let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let jwt: string;
 let token: TestToken;
 let record: TokenFile;
 let store: Store;
-let gateway: RunningDoor | undefined;
+let gateway: RunningGateway | undefined;
 let session: string;
 
 beforeAll(async () => {
@@ -49,7 +49,7 @@ beforeEach(async () => {
   record = token.record;
   store = new EmbeddedStore('memory://', log);
   await restart();
-  session = await beginAndOpen(gateway!.ports.door, pki, jwt, TEST_PIN);
+  session = await bootstrapAndOpenSession(gateway!.ports.door, pki, jwt, TEST_PIN);
 });
 afterEach(async () => {
   await gateway?.stop();
@@ -67,14 +67,17 @@ async function restart(): Promise<void> {
   const accounts = record.keys.map(({ name, address, id }) => ({ name, address, keyId: id }));
   const config = testConfig(pki, { issuers: issuer.config, signer: tokenSigner(token, { accounts }) });
   const hsmTuning = { passwordIterations: 1_000, healthIntervalMs: 300, restartFirstMs: 20 };
-  gateway = await startDoor(config, log, { store, hsmTuning, ledger: false });
-  await vi.waitFor(async () => expect(await status()).toMatchObject({ hsmReady: true, databaseReady: true }), patience);
+  gateway = await startGateway(config, log, { store, hsmTuning, ledger: false });
+  await vi.waitFor(
+    async () => expect(await status()).toMatchObject({ hsmReady: true, databaseReady: true }),
+    waitOptions,
+  );
 }
 
 /** Adds a key as the token Job does for a new entry of `spec.keys`. The PIN Secret still has the original PIN. */
 async function addKey(name: string, pin = TEST_PIN): Promise<void> {
   const keys = [...record.keys, { name }].map((key) => ({ name: key.name, label: key.name }));
-  const grown = await growTokens(
+  const grown = await addKeysToArchive(
     SOFTHSM_MODULE,
     join(token.directory, 'job'),
     readFileSync(archiveFile()),
@@ -86,11 +89,11 @@ async function addKey(name: string, pin = TEST_PIN): Promise<void> {
   record = grown.record;
 }
 
-const ask = (path: string, body: object) =>
+const send = (path: string, body: object) =>
   post(gateway!.ports.door, pki, body, { path, token: jwt, headers: { 'quorum-session': session } });
 
 async function rotatePin(): Promise<void> {
-  expect((await ask('/v1/pin', {})).status).toBe(200);
+  expect((await send('/v1/pin', {})).status).toBe(200);
 }
 
 async function status() {
@@ -100,14 +103,14 @@ async function status() {
 
 /** Signs a message. @returns the address that signed, or the HSM's error code */
 async function signer(address: string): Promise<string> {
-  const { body } = await ask('/', rpc('personal_sign', ['0x6869', address]));
+  const { body } = await send('/', rpc('personal_sign', ['0x6869', address]));
   return body.result ? verifyMessage('hi', body.result) : body.error.data.hsmCode;
 }
 
 async function expectAllToSign(): Promise<void> {
   for (const { address } of record.keys) expect(await signer(address)).toBe(address);
   const accounts = record.keys.map(({ name }) => ({ name, ready: true, verified: true }));
-  await vi.waitFor(async () => expect(await status()).toMatchObject({ ready: true, accounts }), patience);
+  await vi.waitFor(async () => expect(await status()).toMatchObject({ ready: true, accounts }), waitOptions);
 }
 
 test('keys that are added before, between and after PIN rotations all sign', async () => {
@@ -157,7 +160,7 @@ test('an account without a key is reported, and signs once its token Secret is r
     { ready: true, verified: true },
     { ready: false, problem: expect.stringContaining('KEY_NOT_FOUND') },
   ];
-  await vi.waitFor(async () => expect(await status()).toMatchObject({ ready: false, accounts }), patience);
+  await vi.waitFor(async () => expect(await status()).toMatchObject({ ready: false, accounts }), waitOptions);
   writeFileSync(archiveFile(), newer);
-  await vi.waitFor(expectAllToSign, patience);
+  await vi.waitFor(expectAllToSign, waitOptions);
 });

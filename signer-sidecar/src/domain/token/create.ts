@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ServiceTokenRecord, TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import { type Module, UserType } from 'graphene-pk11';
 import { fromPkcs11, HsmError } from '../../adapters/hsm/errors.ts';
-import { login, tokensOf } from '../../adapters/hsm/module.ts';
+import { listTokens, login } from '../../adapters/hsm/module.ts';
 import { markDecodedPins } from '../../adapters/hsm/pin.ts';
 import { softHsmConfigFile, writeSoftHsmConfig } from '../../adapters/hsm/softhsm.ts';
 import { packDirectory, unpackTo } from '../../adapters/hsm/tar.ts';
@@ -11,7 +11,7 @@ import { ensureKeys, ensureSealingKey, type TokenRequest } from './ensure-keys.t
 import { type Located, located, withLogin, withModule } from './logins.ts';
 import { assertSeparated, NotSeparatedError } from './separation.ts';
 
-export interface Made {
+export interface ProvisionResult {
   /** SoftHSM only: the token archive. */
   readonly archive?: Buffer;
   readonly record: TokenFile;
@@ -31,7 +31,7 @@ export async function createTokens(
   securityOfficerPin: string,
   account: TokenRequest,
   service: TokenRequest,
-): Promise<Required<Made>> {
+): Promise<Required<ProvisionResult>> {
   const tokens = emptyTokens(directory);
   markDecodedPins(directory);
   const [first, second] = await withModule(modulePath, (module) => {
@@ -46,14 +46,14 @@ export async function createTokens(
 }
 
 /** Generates the missing keys in a SoftHSM archive. @throws HsmError */
-export async function growTokens(
+export async function addKeysToArchive(
   modulePath: string,
   directory: string,
   archive: Buffer,
   known: TokenFile,
   account: TokenRequest,
   service: TokenRequest,
-): Promise<Required<Made>> {
+): Promise<Required<ProvisionResult>> {
   const tokens = emptyTokens(directory);
   await unpackTo(archive, tokens);
   const [first, second] = [
@@ -73,7 +73,7 @@ export async function deviceKeys(
   known: TokenFile | undefined,
   account: TokenRequest,
   service: TokenRequest,
-): Promise<Made> {
+): Promise<ProvisionResult> {
   // Known serials come first: another device with the same label must not receive keys.
   const [first, second] = await withModule(
     modulePath,
@@ -143,7 +143,7 @@ export function hasAll(known: ServiceTokenRecord, { keys, sealing }: Pick<TokenR
 }
 
 function initializeToken(module: Module, securityOfficerPin: string, request: TokenRequest): string {
-  const free = tokensOf(module).find((token) => !token.initialized);
+  const free = listTokens(module).find((token) => !token.initialized);
   if (free === undefined) throw new HsmError('TOKEN_NOT_FOUND', 'The module has no free slot for a new token.');
   try {
     // slot.initToken is unusable: it trims the result of C_InitToken, which pkcs11js 2 leaves undefined, and throws a
@@ -156,7 +156,7 @@ function initializeToken(module: Module, securityOfficerPin: string, request: To
   } catch (error) {
     throw fromPkcs11(error, `initialising token ${request.label}`);
   }
-  const made = tokensOf(module).find((token) => token.slot.handle.equals(free.slot.handle));
+  const made = listTokens(module).find((token) => token.slot.handle.equals(free.slot.handle));
   if (made === undefined)
     throw new HsmError('TOKEN_NOT_FOUND', `Token ${request.label} was not found after it was created.`);
   return made.serial;

@@ -17,7 +17,7 @@ import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 const PROGRAM = fileURLToPath(new URL('../../main.ts', import.meta.url));
 const ACCOUNT = { label: 'alpha', serial: '0001', pin: 'cu-accounts:one' };
 const SERVICE = { label: 'alpha-service', serial: '0002', pin: 'cu-service:two' };
-const STRANGER = { label: 'alpha', serial: '0009', pin: 'not ours' };
+const OTHER_TOKEN = { label: 'alpha', serial: '0009', pin: 'not ours' };
 
 let device: NetworkHsm;
 let pki: TestPki;
@@ -28,7 +28,7 @@ let folder: string;
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'token-device-'));
   [device, pki] = [
-    await NetworkHsm.create([STRANGER, ACCOUNT, SERVICE], { plain_templates: 1 }),
+    await NetworkHsm.create([OTHER_TOKEN, ACCOUNT, SERVICE], { plain_templates: 1 }),
     await TestPki.create(),
   ];
   secret = { metadata: { resourceVersion: '1' }, data: {} };
@@ -92,7 +92,7 @@ it('generates missing keys on the tokens selected by label and serial, and store
   // This module does not report CKA_DECRYPT, so the key is not signOnly.
   const attributes = { sensitive: true, extractable: false, sign: true, signOnly: false };
   expect(first.record!.keys[0]!.attributes).toMatchObject(attributes);
-  expect(readdirSync(join(device.directory, 'tokens', STRANGER.serial, 'keys'))).toEqual([]);
+  expect(readdirSync(join(device.directory, 'tokens', OTHER_TOKEN.serial, 'keys'))).toEqual([]);
 
   const second = await init(['default', 'fees']);
   expect(second.record!.keys.map(({ name }) => name)).toEqual(['default', 'fees']);

@@ -51,7 +51,7 @@ export function ensureKeys(
   for (const { label } of absent) generateKey(session, label, randomBytes(16), exportable);
   const added = missing.map(({ name, label }, index) => ({
     name,
-    ...(existing[index] ?? guarded(only(keysWithLabel(session, label), label), rules)),
+    ...(existing[index] ?? requireProtected(only(keysWithLabel(session, label), label), rules)),
   }));
   const generated = added.filter((_, index) => existing[index] === undefined);
   return { keys: [...kept, ...added], made: generated.length, generated };
@@ -73,7 +73,7 @@ function existingKey(session: Session, wanted: WantedKey, rules: Rules): Omit<To
   }
   const key = address === undefined ? only(labelled, label) : knownBefore(session, { name, label, address });
   if (field !== undefined && !originAllowed(key, rules)) throw optInMissing(field, key.label, key.address);
-  return { ...guarded(key, rules), ...(generatedInToken(key.attributes) ? {} : { restored: true }) };
+  return { ...requireProtected(key, rules), ...(generatedInToken(key.attributes) ? {} : { restored: true }) };
 }
 
 /** A key that was restored under wrap is not CKA_LOCAL, and no attribute distinguishes it from an imported one. */
@@ -116,7 +116,7 @@ function assertIdFits({ id, label }: HsmKey | SealingKey): void {
   throw new HsmError('HSM_FAILURE', `Key ${label} has a CKA_ID over ${MAX_ID_BYTES} bytes. Give it a shorter one.`);
 }
 
-function guarded(key: HsmKey, rules: Rules): HsmKey {
+function requireProtected(key: HsmKey, rules: Rules): HsmKey {
   assertIdFits(key);
   const { sign, derive, modifiable } = key.attributes;
   if (staysInside(key, rules) && sign && !(rules.strict && (derive || modifiable))) return key;

@@ -29,7 +29,7 @@ export function findImportedKey(session: Session, address: string, field: string
   const [key, ...copies] = keysWithAddress(session, address);
   if (key === undefined) {
     throw new ImportedKeyError(
-      `${field}.imported.address is ${address}, but the token has no key with this address. Import the key, or correct the address. ${whatIsThere(session)}`,
+      `${field}.imported.address is ${address}, but the token has no key with this address. Import the key, or correct the address. ${describeAvailableKeys(session)}`,
     );
   }
   const problem =
@@ -41,7 +41,7 @@ export function findImportedKey(session: Session, address: string, field: string
 }
 
 /** Describes a key's requirements and some of the token's keys, for the message about a missing key. */
-export function whatIsThere(session: Session): string {
+export function describeAvailableKeys(session: Session): string {
   const found = listKeyIds(session)
     .slice(0, 8)
     .flatMap((id) => {

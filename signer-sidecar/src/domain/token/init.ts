@@ -5,7 +5,7 @@ import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { Logger } from 'pino';
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { readPin } from '../../adapters/hsm/pin.ts';
-import { createTokens, deviceKeys, growTokens, hasAll, type Made } from './create.ts';
+import { addKeysToArchive, createTokens, deviceKeys, hasAll, type ProvisionResult } from './create.ts';
 import type { TokenRequest } from './ensure-keys.ts';
 import { replaceTokens } from './replacement.ts';
 import { type TokenSecret, tokenSecret } from './secret.ts';
@@ -36,7 +36,7 @@ export async function initToken(
     log.info({ secret: config.secret }, 'the Secret already lists all keys; nothing to do');
     return 'already there';
   }
-  const { archive, record, made } = await make(config, known);
+  const { archive, record, made } = await provision(config, known);
   await secret.add(
     {
       ...(archive === undefined ? {} : { 'token.tar.gz': archive }),
@@ -83,7 +83,7 @@ function complete({ account, service }: TokenConfig, file: TokenFile): boolean {
   return hasAll(file, account) && hasAll(file.service, service);
 }
 
-function make(config: TokenConfig, known: Known | undefined): Promise<Made> {
+function provision(config: TokenConfig, known: Known | undefined): Promise<ProvisionResult> {
   const { modulePath, softhsm, exportable } = config;
   const keys = config.account.keys.map((key, index) => ({ ...key, field: `spec.keys[${index}]` }));
   const account: TokenRequest = {
@@ -99,7 +99,7 @@ function make(config: TokenConfig, known: Known | undefined): Promise<Made> {
   };
   if (softhsm === undefined) return deviceKeys(modulePath, known?.file, account, service);
   if (known !== undefined) {
-    return growTokens(modulePath, softhsm.directory, known.archive!, known.file, account, service);
+    return addKeysToArchive(modulePath, softhsm.directory, known.archive!, known.file, account, service);
   }
   // The token must exist before a key can be imported into it.
   const generated: TokenRequest = { ...account, keys: keys.filter(({ imported }) => imported === undefined) };

@@ -1,7 +1,7 @@
 /** Finds and logs in to tokens for the token Job. */
 import type { Module, Session } from 'graphene-pk11';
 import { fromPkcs11, HsmError } from '../../adapters/hsm/errors.ts';
-import { describeToken, findSlot, login, openModule, openSession, tokensOf } from '../../adapters/hsm/module.ts';
+import { describeToken, findSlot, listTokens, login, openModule, openSession } from '../../adapters/hsm/module.ts';
 
 export interface TokenLogin {
   readonly label: string;
@@ -52,18 +52,18 @@ export function withLogin<T>(
 /** @throws HsmError TOKEN_NOT_FOUND, TOKEN_AMBIGUOUS */
 export function located<Login extends TokenLogin>(module: Module, token: Login): Located<Login> {
   const { label, serial } = token;
-  const tokens = tokensOf(module).filter((each) => each.initialized);
+  const tokens = listTokens(module).filter((each) => each.initialized);
   const named = tokens.filter((each) => each.label === label);
   const found = named.filter((each) => serial === undefined || each.serial === serial);
   if (found.length === 1) return { ...token, serial: found[0]!.serial };
   const wanted = serial === undefined ? `label ${label}` : `label ${label} and serial ${serial}`;
-  const seen = tokens.map(describeToken).join(', ') || 'none';
+  const available = tokens.map(describeToken).join(', ') || 'none';
   if (found.length > 1) {
     throw new HsmError(
       'TOKEN_AMBIGUOUS',
-      `${found.length} tokens have ${wanted}. Set the serial to select one. The module reports ${seen}.`,
+      `${found.length} tokens have ${wanted}. Set the serial to select one. The module reports ${available}.`,
     );
   }
   const hint = named.length === 0 ? '' : ' Declare a replacement device in spec.token.replacements.';
-  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${wanted}. The module reports ${seen}.${hint}`);
+  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${wanted}. The module reports ${available}.${hint}`);
 }

@@ -23,7 +23,7 @@ import { SOFTHSM_MODULE } from '../../../test/token/softhsm-fixture.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
-import { startDoor } from '../../programs/door.ts';
+import { startGateway } from '../../programs/door.ts';
 import { exportAudit } from '../audit/export.ts';
 import { AuditLog } from '../audit/log.ts';
 import { SeparationWatch } from '../credentials/separation-watch.ts';
@@ -214,12 +214,12 @@ describe('gateways', () => {
     );
     const config = testConfig(pki, { issuers: issuer.config, upstream: { http: chain.url }, signer });
     const overrides = { store, ledger: false, hsmTuning: { passwordIterations: 1_000 } } as const;
-    const door = await startDoor({ ...config, node: { ...config.node, name } }, log, overrides);
-    onTestFinished(() => door.stop());
+    const started = await startGateway({ ...config, node: { ...config.node, name } }, log, overrides);
+    onTestFinished(() => started.stop());
     // Repeats a request while the gateway starts.
     const ask = (path: string, body: object, headers: Record<string, string> = {}) =>
       vi.waitFor(async () => {
-        const reply = await post(door.ports.door, pki, body, { path, token: bearer, headers });
+        const reply = await post(started.ports.door, pki, body, { path, token: bearer, headers });
         expect(reply.text).not.toContain('"retryable":true');
         return reply;
       }, 50_000);
@@ -230,7 +230,8 @@ describe('gateways', () => {
     };
     const separation = async () => {
       const client = await pki.issue(pki.operator, OPERATOR_URI);
-      return (await post(door.ports.ops, pki, '', { method: 'GET', path: '/status', client })).body.signer.separation;
+      return (await post(started.ports.ops, pki, '', { method: 'GET', path: '/status', client })).body.signer
+        .separation;
     };
     return { ask, signs, separation };
   }

@@ -11,7 +11,7 @@ import { readAttribute, uncompressedPoint } from '../../adapters/hsm/keys.ts';
 import { readPin } from '../../adapters/hsm/pin.ts';
 import { findSealingKey, unwrap } from '../../adapters/hsm/sealing-key.ts';
 import { findKnownKey, type KnownKey } from './ensure-keys.ts';
-import { MAX_ID_BYTES, problemOf, whatIsThere } from './imported-key.ts';
+import { describeAvailableKeys, MAX_ID_BYTES, problemOf } from './imported-key.ts';
 import { type Located, located, withLogin, withModule } from './logins.ts';
 
 type Replacement = NonNullable<TokenConfig['replacement']>;
@@ -85,7 +85,7 @@ function provenKey(session: Session, known: KnownKey, exportable: boolean): HsmK
   const key = findKnownKey(session, known);
   if (key === undefined) {
     throw new ReplacementError(
-      `the token lacks key ${name} (${address}). Restore it from the HSM's backup. ${whatIsThere(session)}`,
+      `the token lacks key ${name} (${address}). Restore it from the HSM's backup. ${describeAvailableKeys(session)}`,
     );
   }
   const problem = problemOf(session, key, exportable);
@@ -137,7 +137,7 @@ function accountsBySignature(session: Session, config: TokenConfig, { accounts }
   return { keys, accountProof: 'Signature' };
 }
 
-interface PublicKeySeen {
+interface PublicKeyObservation {
   readonly id: string;
   readonly address: string;
 }
@@ -146,8 +146,11 @@ interface PublicKeySeen {
  * Matches accounts against the public keys visible without a login. If none are visible, the proof waits for the first
  * login.
  */
-function accountsByPublicKey({ accounts, serviceAddress }: Replacement, seen: readonly PublicKeySeen[]): Accounts {
-  const visible = seen.filter(({ address }) => !sameAddress(address, serviceAddress));
+function accountsByPublicKey(
+  { accounts, serviceAddress }: Replacement,
+  observed: readonly PublicKeyObservation[],
+): Accounts {
+  const visible = observed.filter(({ address }) => !sameAddress(address, serviceAddress));
   const keys = accounts.map(({ required, ...before }): TokenKey => {
     const key = visible.find(({ address }) => sameAddress(address, before.address));
     if (key !== undefined) return { ...before, id: key.id };
@@ -161,7 +164,7 @@ function accountsByPublicKey({ accounts, serviceAddress }: Replacement, seen: re
 }
 
 /** The EC public keys that a token shows without a login. Some modules refuse the search. */
-async function publicKeys(modulePath: string, { label, serial }: Located): Promise<PublicKeySeen[]> {
+async function publicKeys(modulePath: string, { label, serial }: Located): Promise<PublicKeyObservation[]> {
   const read = (session: Session) =>
     [...session.find({ class: ObjectClass.PUBLIC_KEY, keyType: KeyType.EC })].flatMap((object) => {
       const { id } = readAttribute(object, { id: null });

@@ -44,8 +44,8 @@ test.each([
   [[hash, 'callTracer'], 'object'],
   [['0x12'], 'hash'],
   [{ hash }, 'hash'],
-])('%j is refused', (params, words) => {
-  expect(() => parseTrace(params, 10_000)).toThrow(words);
+])('%j is refused', (params, message) => {
+  expect(() => parseTrace(params, 10_000)).toThrow(message);
 });
 
 test("estimates an opcode trace's size from each call's stack and the storage", () => {

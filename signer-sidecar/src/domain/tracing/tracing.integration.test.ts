@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import {
@@ -19,8 +19,8 @@ import {
   testConfig,
   until,
 } from '../../../test/gateway/door-fixture.ts';
-import { AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../adapters/geth/answer-budget.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 import { MAX_STEPS, Tracing } from './tracing.ts';
 
 const hashOf = (digit: number) => `0x${String(digit).repeat(64)}`;
@@ -45,7 +45,7 @@ const node = createServer(async (request, response) => {
 let url: string;
 let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-let gateways: Record<'tracing' | 'plain' | 'validator', RunningDoor>;
+let gateways: Record<'tracing' | 'plain' | 'validator', RunningGateway>;
 let token: string;
 
 beforeAll(async () => {
@@ -53,8 +53,8 @@ beforeAll(async () => {
   url = `http://127.0.0.1:${(node.address() as AddressInfo).port}`;
   [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
   token = await issuer.token('explorer', 'rpc://debug_traceTransaction rpc://debug_* rpc://*_*');
-  const start = (changes: Partial<DoorConfigInput>) =>
-    startDoor(
+  const start = (changes: Partial<GatewayConfigInput>) =>
+    startGateway(
       testConfig(pki, { issuers: issuer.config, upstream: { http: url }, ...changes }),
       pino({ level: 'silent' }),
       { ledger: false },
@@ -136,7 +136,7 @@ test("limits the concurrency of a batch's traces and applies one size limit to a
     most = Math.max(most, ++running);
     await held.promise;
     running -= 1;
-    return 'x'.repeat(MAX_ANSWER_BYTES / 4);
+    return 'x'.repeat(MAX_RESPONSE_BYTES / 4);
   };
   const answers = ask(Array.from({ length: 5 }, () => trace(PUBLIC, CALLS)));
   await until(() => running >= 2);
@@ -150,7 +150,7 @@ test('a trace times out at its deadline but keeps its slot until the node finish
   const tracing = new Tracing(url, { timeoutSeconds: 60, concurrency: 1 });
   const held = Promise.withResolvers<string>();
   traced = () => held.promise;
-  const start = () => tracing.trace([PUBLIC, CALLS], 'alice', new AnswerBudget()).catch(({ message }) => message);
+  const start = () => tracing.trace([PUBLIC, CALLS], 'alice', new ResponseBudget()).catch(({ message }) => message);
   const timers = vi.spyOn(globalThis, 'setTimeout');
   const late = Array.from({ length: 200 }, start);
   const deadlines = timers.mock.calls.filter(([, ms]) => ms === 60_000).map(([expire]) => expire);

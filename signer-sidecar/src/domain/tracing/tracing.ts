@@ -2,9 +2,9 @@
  * Serves debug_traceTransaction for public transactions, on this pod's node only and with limited concurrency. This is
  * the only caller of geth's `debug` API.
  */
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import { type AnswerBudget, MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
-import { isTooMuch, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../../adapters/geth/answer-budget.ts';
+import { isBatchTooLarge, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, tooManyTraces, traceOfPrivate, traceTimeout, traceTooLarge } from '../../base/errors.ts';
 import { InFlight } from '../../base/limits.ts';
 import { TRACE_METHOD } from '../../base/methods.ts';
@@ -14,7 +14,7 @@ import { type Step, traceSize } from './step-size.ts';
 
 export const MAX_STEPS = 100_000;
 /** The estimate is an upper bound, so it may exceed the limit of the response itself. */
-const MAX_ESTIMATED_BYTES = 2 * MAX_ANSWER_BYTES;
+const MAX_ESTIMATED_BYTES = 2 * MAX_RESPONSE_BYTES;
 /** Limit of running plus queued traces. Block explorers send batches. */
 const MAX_TRACES = 256;
 /** A trace that misses its deadline keeps its slot for up to this long, because the node is still working on it. */
@@ -37,7 +37,7 @@ export class Tracing {
    */
   constructor(
     url: string,
-    { timeoutSeconds, concurrency }: NonNullable<DoorConfig['tracing']>,
+    { timeoutSeconds, concurrency }: NonNullable<GatewayConfig['tracing']>,
     beforeReplay?: (hash: string) => Promise<void>,
   ) {
     this.#beforeReplay = beforeReplay;
@@ -51,7 +51,7 @@ export class Tracing {
    * @param user `identityKey`
    * @throws RpcError
    */
-  async trace(params: unknown, user: string, budget: AnswerBudget): Promise<unknown> {
+  async trace(params: unknown, user: string, budget: ResponseBudget): Promise<unknown> {
     const request = parseTrace(params, this.#timeoutMs);
     if (!this.#admitted.enter(user)) throw tooManyTraces();
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
@@ -83,25 +83,25 @@ export class Tracing {
 
   async #run(
     { hash, timeoutMs, reexec, output }: TraceRequest,
-    budget: AnswerBudget,
+    budget: ResponseBudget,
     late: AbortSignal,
   ): Promise<unknown> {
     await this.#refusePrivate(hash);
     await this.#beforeReplay?.(hash);
-    const ask = (options: object) => {
+    const runTrace = (options: object) => {
       late.throwIfAborted();
-      return this.#ask([hash, { ...options, reexec }]);
+      return this.#callNode([hash, { ...options, reexec }]);
     };
-    if ('tracer' in output) return budget.run(() => ask({ ...output, timeout: `${timeoutMs}ms` }));
+    if ('tracer' in output) return budget.run(() => runTrace({ ...output, timeout: `${timeoutMs}ms` }));
     const limit = output.limit === 0 ? MAX_STEPS + 1 : Math.min(output.limit, MAX_STEPS + 1);
     const always = { limit, disableMemory: true, disableReturnData: true };
     await budget.borrow(async () => {
       const bare = { ...always, disableStack: true, disableStorage: true };
-      const { structLogs } = (await ask(bare)) as { structLogs: Step[] };
+      const { structLogs } = (await runTrace(bare)) as { structLogs: Step[] };
       if (structLogs.length > MAX_STEPS) throw traceTooLarge(`has more than ${MAX_STEPS} steps`);
       if (traceSize(structLogs, output) > MAX_ESTIMATED_BYTES) throw tooManyBytes();
     });
-    return budget.run(() => ask({ ...output, ...always }));
+    return budget.run(() => runTrace({ ...output, ...always }));
   }
 
   /** Also refuses an unknown transaction, because it could arrive before the next call and be private. */
@@ -119,9 +119,9 @@ export class Tracing {
     if (isPrivateV(found.v) || found.to?.toLowerCase() === PRIVACY_MARKER) throw traceOfPrivate();
   }
 
-  async #ask(params: unknown[]): Promise<unknown> {
+  async #callNode(params: unknown[]): Promise<unknown> {
     const text = await this.#node.pass({ id: 1, method: TRACE_METHOD, params }).catch((error: unknown) => {
-      throw isTooMuch(error) ? tooManyBytes() : error;
+      throw isBatchTooLarge(error) ? tooManyBytes() : error;
     });
     const { result, error } = JSON.parse(text);
     if (error !== undefined) throw new UpstreamRpcError(TRACE_METHOD, error);
@@ -133,4 +133,4 @@ export class Tracing {
   }
 }
 
-const tooManyBytes = () => traceTooLarge(`does not fit into a response of ${MAX_ANSWER_BYTES} bytes`);
+const tooManyBytes = () => traceTooLarge(`does not fit into a response of ${MAX_RESPONSE_BYTES} bytes`);

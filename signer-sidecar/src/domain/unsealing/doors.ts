@@ -11,7 +11,7 @@ import { dnsProblem } from '../../adapters/dns.ts';
 
 const PATH = '/v1/tessera-keys/open';
 const TIMEOUT_MS = 10_000;
-const MAX_ANSWER = 64 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024;
 const PAUSE = { firstMs: 250, maxMs: 5_000 };
 
 /** A gateway refused permanently, so retrying is pointless. */
@@ -20,11 +20,11 @@ export class KeyRefusedError extends Error {
 }
 
 /** No gateway unsealed the key in time. */
-export class DoorsAwayError extends Error {
+export class GatewaysUnavailableError extends Error {
   override name = 'DoorsAwayError';
 }
 
-export type DoorsParts = {
+export type UnsealParts = {
   readonly node: TesseraKeysConfig['node'];
   readonly tls: NonNullable<TesseraKeysConfig['tls']>;
   readonly log: Logger;
@@ -36,26 +36,32 @@ export type DoorsParts = {
  * @returns the 32-byte private key, verified against `sealed.publicKey`
  * @throws KeyRefusedError or GatewaysUnavailableError, both with the gateways' responses
  */
-export async function askDoors(doors: readonly string[], sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
+export async function requestUnseal(
+  gateways: readonly string[],
+  sealed: SealedKey,
+  parts: UnsealParts,
+): Promise<Buffer> {
   let pause = PAUSE.firstMs;
   for (;;) {
     const failures: string[] = [];
-    for (const url of doors) {
+    for (const url of gateways) {
       for (const address of await addressesOf(url, failures)) {
-        const answer = await ask(url, address, sealed, parts).catch((error: Error) => {
+        const result = await requestKey(url, address, sealed, parts).catch((error: Error) => {
           if (error instanceof KeyRefusedError) throw error;
           return error.message;
         });
-        if (typeof answer !== 'string') return answer;
-        failures.push(`${address}: ${answer}`);
+        if (typeof result !== 'string') return result;
+        failures.push(`${address}: ${result}`);
       }
     }
     const why = [...new Set(failures)].slice(0, 4).join('; ');
     // Exiting is the only way for an init container to get a message into the status.
     const dns = why.includes('EAI_AGAIN') ? await dnsProblem() : undefined;
-    if (dns) throw new DoorsAwayError(dns);
+    if (dns) throw new GatewaysUnavailableError(dns);
     if (performance.now() + pause > parts.until) {
-      throw new DoorsAwayError(`timed out waiting for a signing gateway to unseal key ${sealed.name}: ${why}`);
+      throw new GatewaysUnavailableError(
+        `timed out waiting for a signing gateway to unseal key ${sealed.name}: ${why}`,
+      );
     }
     parts.log.warn({ name: sealed.name, why }, 'no gateway unsealed the key; retrying');
     await sleep(pause * (0.75 + Math.random() / 2));
@@ -75,11 +81,11 @@ async function addressesOf(url: string, failures: string[]): Promise<string[]> {
 }
 
 /** @throws Error for a transient failure, KeyRefusedError for a permanent one */
-async function ask(url: string, address: string, sealed: SealedKey, parts: DoorsParts): Promise<Buffer> {
+async function requestKey(url: string, address: string, sealed: SealedKey, parts: UnsealParts): Promise<Buffer> {
   const { status, text } = await post(url, address, JSON.stringify(sealed), parts);
-  const answer = parse(text);
-  if (status === 200) return checked(answer.privateKey, sealed);
-  const message = `${status} ${answer.error ?? '(no reason given)'}`;
+  const result = parse(text);
+  if (status === 200) return checked(result.privateKey, sealed);
+  const message = `${status} ${result.error ?? '(no reason given)'}`;
   // 401 and 404 are retried: that gateway's CAs may be about to rotate, or it does not sign while another does.
   if ([400, 403, 422].includes(status)) {
     throw new KeyRefusedError(`the signer refused to unseal key ${sealed.name}: ${message}`);
@@ -101,7 +107,7 @@ function parse(text: string): { privateKey?: unknown; error?: unknown } {
   }
 }
 
-function post(url: string, address: string, body: string, { node, tls }: DoorsParts) {
+function post(url: string, address: string, body: string, { node, tls }: UnsealParts) {
   const { hostname, port } = new URL(url);
   return new Promise<{ status: number; text: string }>((resolve, reject) => {
     const call = request(
@@ -118,7 +124,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
         cert: readFileSync(tls.certFile),
         key: readFileSync(tls.keyFile),
         minVersion: 'TLSv1.3',
-        checkServerIdentity: (_, certificate) => wrongDoor(certificate, node),
+        checkServerIdentity: (_, certificate) => checkGatewayIdentity(certificate, node),
         headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
       },
       (response) => {
@@ -126,7 +132,7 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
         let size = 0;
         response.on('data', (chunk: Buffer) => {
           size += chunk.length;
-          if (size > MAX_ANSWER) response.destroy(new Error('the response is too large'));
+          if (size > MAX_RESPONSE_BYTES) response.destroy(new Error('the response is too large'));
           else chunks.push(chunk);
         });
         response.on('error', reject);
@@ -144,7 +150,10 @@ function post(url: string, address: string, body: string, { node, tls }: DoorsPa
 }
 
 /** Accepts any gateway of this organization. The returned key is verified against its public key anyway. */
-function wrongDoor(certificate: PeerCertificate, { consortium, organization }: DoorsParts['node']): Error | undefined {
+function checkGatewayIdentity(
+  certificate: PeerCertificate,
+  { consortium, organization }: UnsealParts['node'],
+): Error | undefined {
   const own = ['node', 'signer'].map((role) => `URI:quorum-operator://${consortium}/${organization}/${role}/`);
   const names = (certificate.subjectaltname ?? '').split(', ');
   if (names.some((name) => own.some((prefix) => name.startsWith(prefix)))) return undefined;

@@ -9,7 +9,7 @@ import {
   SealedKeyError,
   sealKey,
 } from '@quorum-operator/common/formats/sealed-key.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
@@ -19,7 +19,7 @@ import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixtu
 import { startHsm } from '../../adapters/hsm/client.ts';
 import type { ServiceHsm } from '../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 import { OPEN_PATH } from './opening.ts';
 
 const lines: string[] = [];
@@ -100,9 +100,9 @@ describe('the HSM process', () => {
   });
 
   test('refuses a key sealed for another token, and keeps working afterwards', async () => {
-    const stranger = generateKeyPairSync('rsa', { modulusLength: 3072 }).publicKey;
+    const otherKey = generateKeyPairSync('rsa', { modulusLength: 3072 }).publicKey;
     const { privateKey, publicKey } = pair();
-    const foreign = sealKey(owner(publicKey), privateKey, stranger.export({ type: 'spki', format: 'pem' }).toString());
+    const foreign = sealKey(owner(publicKey), privateKey, otherKey.export({ type: 'spki', format: 'pem' }).toString());
     const wrapped = Buffer.from(foreign.wrappedKey, 'base64');
     await expect(hsm.unwrap(wrapped)).rejects.toMatchObject({ code: 'BAD_REQUEST' });
     await expect(hsm.unwrap(Buffer.alloc(384))).rejects.toMatchObject({ code: 'BAD_REQUEST' });
@@ -128,13 +128,13 @@ describe('the HSM process', () => {
 
 describe('a sealed key envelope', () => {
   const { privateKey, publicKey } = pair();
-  const { privateKey: authority, publicKey: rsa } = generateKeyPairSync('rsa', { modulusLength: 3072 });
+  const { privateKey: rsaPrivate, publicKey: rsa } = generateKeyPairSync('rsa', { modulusLength: 3072 });
   const sealed = sealKey(owner(publicKey), privateKey, rsa.export({ type: 'spki', format: 'pem' }).toString());
 
   async function aes(): Promise<Buffer> {
     const { privateDecrypt, constants } = await import('node:crypto');
     const padding = constants.RSA_PKCS1_OAEP_PADDING;
-    return privateDecrypt({ key: authority, padding, oaepHash: 'sha1' }, Buffer.from(sealed.wrappedKey, 'base64'));
+    return privateDecrypt({ key: rsaPrivate, padding, oaepHash: 'sha1' }, Buffer.from(sealed.wrappedKey, 'base64'));
   }
 
   test('opens when it is unchanged', async () => {
@@ -163,7 +163,7 @@ describe('a sealed key envelope', () => {
     const lying = sealKey(owner(pair().publicKey), privateKey, rsa.export({ type: 'spki', format: 'pem' }).toString());
     const { privateDecrypt, constants } = await import('node:crypto');
     const key = privateDecrypt(
-      { key: authority, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha1' },
+      { key: rsaPrivate, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha1' },
       Buffer.from(lying.wrappedKey, 'base64'),
     );
     expect(() => openKey(lying, key)).toThrow(/private key .*public key/);
@@ -173,7 +173,7 @@ describe('a sealed key envelope', () => {
 describe('POST /v1/tessera-keys/open', () => {
   let pki: TestPki;
   let store: EmbeddedStore;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   const { privateKey, publicKey } = pair();
   let sealed: SealedKey;
 
@@ -182,15 +182,15 @@ describe('POST /v1/tessera-keys/open', () => {
     store = new EmbeddedStore('memory://', log);
     await store.whenReady();
     sealed = sealKey(owner(publicKey), privateKey, sealingKey);
-    door = await startDoor(doorConfig('door'), log, { hsm: new MemoryHsm(4), store });
+    gateway = await startGateway(gatewayConfig('door'), log, { hsm: new MemoryHsm(4), store });
     await until(async () => (await ask(sealed, await certificate('tessera', 'alpha-tessera'))).status === 200);
   });
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     pki?.remove();
   });
 
-  function doorConfig(name: string) {
+  function gatewayConfig(name: string) {
     const { softhsm, ...hsm } = serviceOptions(name);
     return testConfig(pki, {
       upstream: { http: 'http://127.0.0.1:9', ws: 'ws://127.0.0.1:9', metrics: 'http://127.0.0.1:9/metrics' },
@@ -209,7 +209,7 @@ describe('POST /v1/tessera-keys/open', () => {
     `quorum-operator://demo/${organization}/${role}/${name}`;
   const certificate = (role: string, name: string) => pki.issue(pki.organization, uri(role, name));
   const ask = (body: unknown, client: { certificatePem: string; keyPem: string }) =>
-    post(door.ports.ops, pki, body, { path: OPEN_PATH, client });
+    post(gateway.ports.ops, pki, body, { path: OPEN_PATH, client });
   const entries = async (kind = 'tessera-key') =>
     (await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY writer, sequence'))
       .map(({ entry }) => JSON.parse(entry))
@@ -259,9 +259,9 @@ describe('POST /v1/tessera-keys/open', () => {
     // Another organization's certificate, issued by this organization's CA or by its own.
     const wrong = await pki.issue(pki.organization, uri('tessera', 'alpha-tessera', 'bravo'));
     expect((await ask(sealed, wrong)).status).toBe(401);
-    const foreign = await createAuthority({ commonName: 'bravo', now: new Date(), days: 1 });
+    const foreign = await createCa({ commonName: 'bravo', now: new Date(), days: 1 });
     await expect(ask(sealed, await pki.issue(foreign, uri('tessera', 'alpha-tessera')))).rejects.toThrow();
-    await expect(post(door.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toThrow();
+    await expect(post(gateway.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toThrow();
   });
 
   test('refuses an envelope that is foreign, modified or malformed', async () => {
@@ -299,22 +299,22 @@ describe('POST /v1/tessera-keys/open', () => {
 
   test('returns a retryable error without the HSM, and denies the tessera role other endpoints', async () => {
     const { archiveFile } = token.options.softhsm!;
-    const config = doorConfig('away');
+    const config = gatewayConfig('away');
     config.signer!.service!.hsm.softhsm = {
       archiveFile: `${archiveFile}.gone`,
       directory: join(token.directory, 'no'),
     };
     const other = new EmbeddedStore('memory://', log);
     await other.whenReady();
-    const away = await startDoor(config, log, { hsm: new MemoryHsm(4), store: other });
+    const withoutHsm = await startGateway(config, log, { hsm: new MemoryHsm(4), store: other });
     const client = await certificate('tessera', 'alpha-tessera');
     try {
-      const reply = await post(away.ports.ops, pki, sealed, { path: OPEN_PATH, client });
+      const reply = await post(withoutHsm.ports.ops, pki, sealed, { path: OPEN_PATH, client });
       expect([reply.status, reply.body]).toMatchObject([503, { retryable: true, reason: 'hsm_unavailable' }]);
-      const more = await post(away.ports.ops, pki, '', { path: '/status', method: 'GET', client });
+      const more = await post(withoutHsm.ports.ops, pki, '', { path: '/status', method: 'GET', client });
       expect(more.status).toBe(403);
     } finally {
-      await away.stop();
+      await withoutHsm.stop();
     }
   });
 });

@@ -11,7 +11,7 @@ import {
   tesseraKeysConfigSchema,
 } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { publicKeyOf, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { savedAs, unlockedKeyFile } from '@quorum-operator/common/test/key-file-fixture.ts';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -25,14 +25,14 @@ const raw = generateKeyPairSync('x25519').privateKey.export({ format: 'der', typ
 const publicKey = publicKeyOf(raw);
 const owner = { organization: 'alpha', tesseraNode: 'alpha-tessera', name: 'first', publicKey };
 
-let authority: Authority;
+let ca: Ca;
 let folder: string;
 let lines: string[];
 const servers: Server[] = [];
 const log = pino({ level: 'debug' }, { write: (line: string) => void lines.push(line) });
 
 beforeAll(async () => {
-  authority = await createAuthority({ commonName: 'alpha', now: new Date(), days: 1 });
+  ca = await createCa({ commonName: 'alpha', now: new Date(), days: 1 });
 });
 beforeEach(async () => {
   lines = [];
@@ -40,7 +40,7 @@ beforeEach(async () => {
   const own = await leaf('tessera', 'alpha-tessera');
   writeFileSync(join(folder, 'tls.crt'), own.certificatePem);
   writeFileSync(join(folder, 'tls.key'), own.keyPem);
-  writeFileSync(join(folder, 'ca.crt'), authority.certificatePem);
+  writeFileSync(join(folder, 'ca.crt'), ca.certificatePem);
   writeFileSync(join(folder, 'first.json'), JSON.stringify(sealKey(owner, raw, sealingKey)));
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -48,9 +48,9 @@ afterAll(() => {
   for (const server of servers) server.close();
 });
 
-const leaf = (role: string, name: string, of = authority) =>
+const leaf = (role: string, name: string, of = ca) =>
   issueCertificate({
-    authority: of,
+    ca: of,
     now: new Date(),
     days: 1,
     commonName: name,
@@ -62,10 +62,14 @@ type Answer = { status: number; body: object };
 const opens: Answer = { status: 200, body: { privateKey: raw.toString('base64') } };
 
 /** Starts a stand-in gateway that returns these responses in order and then repeats the last one. */
-async function doorOf(answers: Answer[], role = 'node', of = authority): Promise<{ url: string; asked: string[] }> {
+async function startGatewayStandIn(
+  answers: Answer[],
+  role = 'node',
+  of = ca,
+): Promise<{ url: string; asked: string[] }> {
   const { certificatePem, keyPem } = await leaf(role, 'a-door', of);
   const asked: string[] = [];
-  const options = { cert: certificatePem, key: keyPem, ca: authority.certificatePem, requestCert: true };
+  const options = { cert: certificatePem, key: keyPem, ca: ca.certificatePem, requestCert: true };
   const server = createServer(options, (request, response) => {
     let text = '';
     request.on('data', (chunk) => {
@@ -82,13 +86,13 @@ async function doorOf(answers: Answer[], role = 'node', of = authority): Promise
   return { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
 }
 
-function config(doors: string[], changes: Partial<TesseraKeysConfigInput> = {}) {
+function config(gateways: string[], changes: Partial<TesseraKeysConfigInput> = {}) {
   const file = (name: string) => join(folder, name);
   return tesseraKeysConfigSchema.parse({
     node,
     tls: { certFile: file('tls.crt'), keyFile: file('tls.key'), organizationCaFile: file('ca.crt') },
     directory: file('run'),
-    keys: [{ name: 'first', publicKey, source: 'hsmSealed', sealedFile: file('first.json'), doors }],
+    keys: [{ name: 'first', publicKey, source: 'hsmSealed', sealedFile: file('first.json'), doors: gateways }],
     patienceSeconds: 1,
     ...changes,
   });
@@ -103,7 +107,7 @@ const written = () => {
 };
 
 test("writes an unsealed key in Tessera's format with mode 0440, and does not log it", async () => {
-  const { url, asked } = await doorOf([opens]);
+  const { url, asked } = await startGatewayStandIn([opens]);
   await provideKeys(config([url]), log);
   expect(asked).toEqual([`POST /v1/tessera-keys/open ${readFileSync(join(folder, 'first.json'), 'utf8')}`]);
   expect(JSON.parse(readFileSync(join(folder, 'run/first.key'), 'utf8'))).toEqual({
@@ -120,8 +124,8 @@ test("writes an unsealed key in Tessera's format with mode 0440, and does not lo
 test('retries each gateway in turn while they are down, do not sign or lack an HSM', async () => {
   const noHsm = { status: 503, body: { error: 'the HSM does not open keys now', retryable: true } };
   const busy = { status: 429, body: { error: 'too many keys were asked for' } };
-  const unsigned = await doorOf([{ status: 404, body: { error: 'this door does not sign' } }]);
-  const coming = await doorOf([noHsm, busy, opens]);
+  const unsigned = await startGatewayStandIn([{ status: 404, body: { error: 'this door does not sign' } }]);
+  const coming = await startGatewayStandIn([noHsm, busy, opens]);
   await provideKeys(config(['https://127.0.0.1:1', unsigned.url, coming.url], { patienceSeconds: 60 }), log);
   expect([unsigned.asked.length, coming.asked.length]).toEqual([3, 3]);
   expect(lines.join('')).toMatch(/ECONNREFUSED.*does not sign.*does not open keys now/);
@@ -137,26 +141,30 @@ describe('failures', () => {
     ],
     [
       'the gateway refuses',
-      async () => config([(await doorOf([{ status: 422, body: { error: 'does not open with this token' } }])).url]),
+      async () =>
+        config([(await startGatewayStandIn([{ status: 422, body: { error: 'does not open with this token' } }])).url]),
       /^KeyRefused: .*first: 422 does not open/,
     ],
     [
       'the gateway returns another key',
       async () =>
-        config([(await doorOf([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }])).url]),
+        config([
+          (await startGatewayStandIn([{ status: 200, body: { privateKey: Buffer.alloc(32, 9).toString('base64') } }]))
+            .url,
+        ]),
       /^DoorsAway: .*different key/,
     ],
     [
       "the gateway's certificate is from another CA",
       async () => {
-        const stranger = await createAuthority({ commonName: 'x', now: new Date(), days: 1 });
-        return config([(await doorOf([opens], 'node', stranger)).url]);
+        const otherCa = await createCa({ commonName: 'x', now: new Date(), days: 1 });
+        return config([(await startGatewayStandIn([opens], 'node', otherCa)).url]);
       },
       /^DoorsAway: .*certificate/,
     ],
     [
       "the server's certificate is not a gateway's",
-      async () => config([(await doorOf([opens], 'tessera')).url]),
+      async () => config([(await startGatewayStandIn([opens], 'tessera')).url]),
       /^DoorsAway: .*certificate .*organization/,
     ],
     [

@@ -7,7 +7,7 @@ import { parsePrivateKey } from '@quorum-operator/common/formats/key-file.ts';
 import { publicKeyOf, type SealedKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
 import { readPasswordFile } from '../../base/password-file.ts';
-import { askDoors, DoorsAwayError, KeyRefusedError } from './doors.ts';
+import { GatewaysUnavailableError, KeyRefusedError, requestUnseal } from './doors.ts';
 import { encryptProperty } from './jasypt.ts';
 
 /** A machine-readable failure reason, which starts the container's termination message. */
@@ -69,11 +69,11 @@ async function unsealed(
     throw new KeysError('KeyInvalid', `${key.sealedFile} does not contain the key of ${key.publicKey}`);
   }
   try {
-    return await askDoors(key.doors, sealed, { node, tls, log, until });
+    return await requestUnseal(key.doors, sealed, { node, tls, log, until });
   } catch (error) {
     const { message } = error as Error;
     if (error instanceof KeyRefusedError) throw new KeysError('KeyRefused', message, error);
-    if (error instanceof DoorsAwayError) throw new KeysError('DoorsAway', message, error);
+    if (error instanceof GatewaysUnavailableError) throw new KeysError('DoorsAway', message, error);
     throw error;
   }
 }

@@ -7,19 +7,19 @@ import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 let token: TestToken;
 let postgres: TestPostgres;
 let pki: TestPki;
-let door: RunningDoor | undefined;
+let gateway: RunningGateway | undefined;
 
 beforeAll(async () => {
   [token, postgres, pki] = await Promise.all([makeTestToken(), TestPostgres.start(), TestPki.create()]);
 });
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   await postgres?.stop();
   pki?.remove();
   rmSync(token.directory, { recursive: true, force: true });
@@ -27,9 +27,9 @@ afterAll(async () => {
 
 /** Simulates a container restart in the same pod. */
 async function restart(): Promise<void> {
-  await door?.stop();
+  await gateway?.stop();
   const pinFile = join(token.directory, 'service-pin');
-  if (door === undefined) writeFileSync(pinFile, 'service-4711', { mode: 0o600 });
+  if (gateway === undefined) writeFileSync(pinFile, 'service-4711', { mode: 0o600 });
   const { label: tokenLabel, serial: tokenSerial, keys } = token.record.service;
   const hsm = new MemoryHsm(4);
   const config = testConfig(pki, {
@@ -45,12 +45,12 @@ async function restart(): Promise<void> {
       database: postgres.config,
     },
   });
-  door = await startDoor(config, log, { hsm });
+  gateway = await startGateway(config, log, { hsm });
 }
 
 async function serviceTokenReady(): Promise<boolean> {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
-  const { text } = await post(door!.ports.ops, pki, '', { method: 'GET', path: '/metrics', client });
+  const { text } = await post(gateway!.ports.ops, pki, '', { method: 'GET', path: '/metrics', client });
   return /^quorum_signer_service_hsm_ready 1$/m.test(text);
 }
 

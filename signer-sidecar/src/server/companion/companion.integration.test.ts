@@ -4,22 +4,25 @@ import { createServer as createHttpsServer, type Server as HttpsServer, request 
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { companionConfigSchema, readCompanionConfig } from '@quorum-operator/common/contracts/companion-config.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import {
+  readTesseraSidecarConfig,
+  tesseraSidecarConfigSchema,
+} from '@quorum-operator/common/contracts/companion-config.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tesseraMetrics } from './metrics.ts';
-import { type Companion, startCompanion } from './server.ts';
+import { startTesseraSidecar, type TesseraSidecar } from './server.ts';
 
 const OPERATOR = 'quorum-operator://operator/operator/operator/quorum-operator';
 const now = new Date();
-let organization: Authority;
-let operator: Authority;
-let stranger: Authority;
+let organization: Ca;
+let operator: Ca;
+let untrustedCa: Ca;
 
-async function leaf(authority: Authority, uri: string) {
+async function leaf(ca: Ca, uri: string) {
   return issueCertificate({
-    authority,
+    ca,
     now,
     days: 1,
     commonName: 'test',
@@ -30,9 +33,9 @@ async function leaf(authority: Authority, uri: string) {
 }
 
 beforeAll(async () => {
-  [organization, operator, stranger] = (await Promise.all(
-    ['organization', 'operator', 'stranger'].map((commonName) => createAuthority({ commonName, now, days: 1 })),
-  )) as [Authority, Authority, Authority];
+  [organization, operator, untrustedCa] = (await Promise.all(
+    ['organization', 'operator', 'stranger'].map((commonName) => createCa({ commonName, now, days: 1 })),
+  )) as [Ca, Ca, Ca];
 });
 
 describe('Tessera metrics conversion', () => {
@@ -61,8 +64,8 @@ describe('Tessera metrics conversion', () => {
 describe('Tessera sidecar listeners', () => {
   let folder: string;
   let tessera: Server;
-  let companion: Companion;
-  let answers = true;
+  let tesseraSidecar: TesseraSidecar;
+  let responding = true;
   let p2p: HttpsServer;
   let database: [number, string] = [404, 'Message with hash was not found'];
   let keys = ['a2V5'];
@@ -72,7 +75,7 @@ describe('Tessera sidecar listeners', () => {
     const server = await leaf(organization, 'quorum-operator://demo/alpha/tessera/alpha-tessera');
     const own = { cert: server.certificatePem, key: server.keyPem, ca: organization.certificatePem, requestCert: true };
     tessera = createServer((request, response) => {
-      if (!answers) return response.writeHead(503).end();
+      if (!responding) return response.writeHead(503).end();
       const body: Record<string, string> = {
         '/upcheck': "I'm up!",
         '/version': '24.4.1',
@@ -97,7 +100,7 @@ describe('Tessera sidecar listeners', () => {
       operatorCaFile: operator.certificatePem,
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-    const config = companionConfigSchema.parse({
+    const config = tesseraSidecarConfigSchema.parse({
       node: { name: 'alpha-tessera', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo' },
       listen: { ops: { host: '127.0.0.1', port: 0 }, probes: { host: '127.0.0.1', port: 0 } },
       tls: Object.fromEntries(Object.keys(files).map((name) => [name, join(folder, name)])),
@@ -108,11 +111,11 @@ describe('Tessera sidecar listeners', () => {
       },
       evidence: { processes: [{ container: 'tessera', uid: 4_000_000_000 }] },
     });
-    companion = await startCompanion(config, pino({ level: 'silent' }));
+    tesseraSidecar = await startTesseraSidecar(config, pino({ level: 'silent' }));
   });
 
   afterAll(async () => {
-    await companion.stop();
+    await tesseraSidecar.stop();
     tessera.close();
     p2p.close();
     rmSync(folder, { recursive: true });
@@ -123,7 +126,7 @@ describe('Tessera sidecar listeners', () => {
       const call = httpsRequest(
         {
           host: 'localhost',
-          port: companion.opsPort,
+          port: tesseraSidecar.opsPort,
           path,
           method,
           agent: false,
@@ -173,7 +176,7 @@ describe('Tessera sidecar listeners', () => {
 
   it("accept the organization's monitoring certificate and refuse other clients", async () => {
     await expect(get('/status')).rejects.toThrow();
-    await expect(get('/status', await leaf(stranger, OPERATOR))).rejects.toThrow();
+    await expect(get('/status', await leaf(untrustedCa, OPERATOR))).rejects.toThrow();
     // An organization's CA cannot issue operator certificates, under any URI.
     for (const uri of [OPERATOR, 'quorum-operator://demo/alpha/operator/quorum-operator']) {
       expect((await get('/status', await leaf(organization, uri))).status).toBe(403);
@@ -186,14 +189,14 @@ describe('Tessera sidecar listeners', () => {
 
   it("answer probes with bare status codes that follow Tessera's health", async () => {
     const probe = async (path: string) => {
-      const response = await fetch(`http://127.0.0.1:${companion.probesPort}${path}`);
+      const response = await fetch(`http://127.0.0.1:${tesseraSidecar.probesPort}${path}`);
       return [response.status, await response.text()];
     };
     expect(await probe('/livez')).toEqual([200, '']);
     expect(await probe('/readyz')).toEqual([200, '']);
     expect(await probe('/livez/tessera')).toEqual([200, '']);
     expect(await probe('/evidence')).toEqual([404, '']);
-    answers = false;
+    responding = false;
     try {
       expect(await probe('/livez')).toEqual([200, '']);
       await expect.poll(() => probe('/readyz'), { timeout: 30_000 }).toEqual([503, '']);
@@ -201,7 +204,7 @@ describe('Tessera sidecar listeners', () => {
       const { body } = await get('/metrics', await leaf(operator, OPERATOR));
       expect(body).toMatch(/quorum_tessera_up\{.*\} 0/);
     } finally {
-      answers = true;
+      responding = true;
     }
   });
 
@@ -222,9 +225,10 @@ describe('Tessera sidecar listeners', () => {
     ],
   ])(
     'report Tessera as live but not ready without %s, and name the cause',
-    async (_, take, told) => {
+    async (_, take, expectedStatus) => {
       const [before, had] = [database, keys];
-      const probe = async (path: string) => (await fetch(`http://127.0.0.1:${companion.probesPort}${path}`)).status;
+      const probe = async (path: string) =>
+        (await fetch(`http://127.0.0.1:${tesseraSidecar.probesPort}${path}`)).status;
       await expect.poll(() => probe('/readyz'), { timeout: 30_000 }).toBe(200);
       take();
       try {
@@ -234,7 +238,7 @@ describe('Tessera sidecar listeners', () => {
         expect(JSON.parse((await get('/status', client)).body)).toMatchObject({
           reachable: true,
           ready: false,
-          ...told,
+          ...expectedStatus,
         });
         expect((await get('/metrics', client)).body).toMatch(/quorum_tessera_ready\{.*\} 0/);
       } finally {
@@ -248,7 +252,7 @@ describe('Tessera sidecar listeners', () => {
   it('finish a request that is in flight when the sidecar stops', async () => {
     let stopped: Promise<void> | undefined;
     tessera.prependListener('request', ({ url }) => {
-      if (url === '/metrics') stopped = companion.stop();
+      if (url === '/metrics') stopped = tesseraSidecar.stop();
     });
     expect((await get('/metrics', await leaf(operator, OPERATOR))).status).toBe(200);
     await stopped;
@@ -258,6 +262,6 @@ describe('Tessera sidecar listeners', () => {
 it('names the invalid fields of a configuration', () => {
   const folder = mkdtempSync(join(tmpdir(), 'companion-'));
   writeFileSync(join(folder, 'companion.json'), '{"node":{"name":"x"},"tls":{}}');
-  expect(() => readCompanionConfig(join(folder, 'companion.json'))).toThrow(/node\.namespace: .*tls\.certFile: /);
+  expect(() => readTesseraSidecarConfig(join(folder, 'companion.json'))).toThrow(/node\.namespace: .*tls\.certFile: /);
   rmSync(folder, { recursive: true });
 });

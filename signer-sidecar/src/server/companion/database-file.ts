@@ -9,7 +9,7 @@ const CHUNK_BYTES = 1024 * 1024;
 /** Exceeds the file system's timestamp granularity, so that any later write changes the mtime. */
 const QUIET_MS = 100;
 /** Maximum wait for a pause in writes. H2 flushes changes twice a second. */
-const PATIENCE_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 
 export interface DatabaseFile {
   readonly name: string;
@@ -27,7 +27,7 @@ export async function databaseFile(directory: string): Promise<DatabaseFile | un
   const name = (await readdir(directory)).find((file) => FILE.test(file));
   if (name === undefined) return undefined;
   const path = join(directory, name);
-  const until = Date.now() + PATIENCE_MS;
+  const until = Date.now() + MAX_WAIT_MS;
   let before = await stat(path, { bigint: true });
   while (Date.now() - Number(before.mtimeMs) < QUIET_MS) {
     if (Date.now() > until) throw new Error(`${name} is being modified continuously`);

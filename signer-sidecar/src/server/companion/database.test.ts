@@ -1,18 +1,18 @@
 import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { DatabaseLook } from './database.ts';
+import { DatabaseProbe } from './database.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 it('reports a hanging database as unreachable before Tessera does, without blocking', async () => {
   const answers: ((state: DatabaseState) => void)[] = [];
-  const look = new DatabaseLook(() => new Promise((resolve) => answers.push(resolve)));
+  const probe = new DatabaseProbe(() => new Promise((resolve) => answers.push(resolve)));
   const state = async () => {
-    const [found] = await Promise.all([look.state('key'), vi.advanceTimersByTimeAsync(1_000)]);
+    const [found] = await Promise.all([probe.state('key'), vi.advanceTimersByTimeAsync(1_000)]);
     return found.state;
   };
-  const first = look.state('key');
+  const first = probe.state('key');
   answers[0]!({ state: 'reachable' });
   expect(await first).toEqual({ state: 'reachable' });
 

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, it, vi } from 'vitest';
-import type { Ask } from './ask.ts';
+import type { SendRequest } from './ask.ts';
 import { Introductions } from './introductions.ts';
 import { encodePartyInfo, type PartyInfo } from './party-info.ts';
 
@@ -9,7 +9,7 @@ const own = { url: 'https://alpha:9000/', peers: [], keys: [{ key: 'YQ==', url: 
 const bravo = { key: 'Yg==', url: 'https://bravo:9000/' };
 
 /** Stand-in for bravo. Its response includes charlie's key, which must not be registered on bravo's word. */
-const ask: Ask = async (path) => ({
+const send: SendRequest = async (path) => ({
   status: 200,
   text:
     path === '/version/api'
@@ -26,20 +26,20 @@ it("registers each unknown peer's own keys, and again after Tessera has forgotte
   const introductions = new Introductions({
     peers: [{ name: 'bravo', url: 'https://bravo:9000' }],
     p2p,
-    ask: () => ask,
+    clientFor: () => send,
     log,
   });
-  expect(introductions.made(true)).toBe(false);
-  await expect.poll(() => introductions.made(true)).toBe(true);
+  expect(introductions.ensure(true)).toBe(false);
+  await expect.poll(() => introductions.ensure(true)).toBe(true);
   expect(introduce.mock.calls).toEqual([[{ url: bravo.url, peers: [], keys: [bravo] }, ['4.0']]]);
 
-  expect(introductions.made(false)).toBe(false);
-  await expect.poll(() => introductions.made(true)).toBe(true);
+  expect(introductions.ensure(false)).toBe(false);
+  await expect.poll(() => introductions.ensure(true)).toBe(true);
   expect(introduce).toHaveBeenCalledTimes(1);
 
   known = own;
-  expect(introductions.made(false)).toBe(false);
-  await expect.poll(() => introductions.made(true)).toBe(true);
+  expect(introductions.ensure(false)).toBe(false);
+  await expect.poll(() => introductions.ensure(true)).toBe(true);
   expect(introduce).toHaveBeenCalledTimes(2);
 });
 
@@ -53,14 +53,15 @@ it('completes despite unreachable or rejected peers, and retries while the local
     { name: 'bravo', url: 'https://bravo:9000/' },
     { name: 'charlie', url: 'https://charlie:9000/' },
   ];
-  const asks = (url: string): Ask => (url.includes('bravo') ? ask : () => Promise.reject(new Error('ECONNREFUSED')));
-  const introductions = new Introductions({ peers, p2p, ask: asks, log });
-  await expect.poll(() => introductions.made(true)).toBe(true);
+  const clients = (url: string): SendRequest =>
+    url.includes('bravo') ? send : () => Promise.reject(new Error('ECONNREFUSED'));
+  const introductions = new Introductions({ peers, p2p, clientFor: clients, log });
+  await expect.poll(() => introductions.ensure(true)).toBe(true);
   expect(partyInfo).toHaveBeenCalledTimes(2);
 });
 
 it("encodes party info in Tessera's wire format", () => {
-  const told = encodePartyInfo({
+  const encoded = encodePartyInfo({
     url: 'https://b/',
     peers: ['https://c/'],
     keys: [{ key: 'AQI=', url: 'https://b/' }],
@@ -76,5 +77,5 @@ it("encodes party info in Tessera's wire format", () => {
     number(1),
     text('https://c/'),
   ];
-  expect(told.toString('hex')).toBe(expected.join(''));
+  expect(encoded.toString('hex')).toBe(expected.join(''));
 });

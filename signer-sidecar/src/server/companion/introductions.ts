@@ -8,7 +8,7 @@
 
 import type { NamedPeer } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
-import type { Ask } from './ask.ts';
+import type { SendRequest } from './ask.ts';
 import type { P2p } from './p2p.ts';
 import { readPartyInfo } from './party-info.ts';
 
@@ -17,7 +17,7 @@ const EVERY_MS = 10_000;
 export interface IntroductionsParts {
   readonly peers: readonly NamedPeer[];
   readonly p2p: Pick<P2p, 'partyInfo' | 'introduce'>;
-  readonly ask: (url: string) => Ask;
+  readonly clientFor: (url: string) => SendRequest;
   readonly log: Logger;
 }
 
@@ -26,7 +26,7 @@ export class Introductions {
   /** Last registration error by peer name. */
   readonly #refusals = new Map<string, string>();
   #dueAt = 0;
-  #made = false;
+  #complete = false;
 
   constructor(parts: IntroductionsParts) {
     this.#parts = parts;
@@ -37,19 +37,19 @@ export class Introductions {
    * @param up whether the local Tessera responds; after an outage it has forgotten all peers
    * @returns whether all peers were tried since Tessera came up. An unreachable or rejected peer counts as tried.
    */
-  made(up: boolean): boolean {
+  ensure(up: boolean): boolean {
     if (this.#parts.peers.length === 0) return true;
     if (!up) {
-      this.#made = false;
+      this.#complete = false;
       this.#dueAt = 0;
     } else if (performance.now() >= this.#dueAt) {
       this.#dueAt = Number.POSITIVE_INFINITY;
       void this.#round().then((done) => {
-        this.#made ||= done;
+        this.#complete ||= done;
         this.#dueAt = done ? performance.now() + EVERY_MS : 0;
       });
     }
-    return this.#made;
+    return this.#complete;
   }
 
   /** @returns false if the local Tessera did not respond */
@@ -75,12 +75,12 @@ export class Introductions {
   }
 
   async #introduce({ url }: NamedPeer, known: ReadonlySet<string>): Promise<undefined> {
-    const ask = this.#parts.ask(url);
-    const said = await readPartyInfo(ask);
-    const own = said.keys.filter((each) => normal(each.url) === normal(said.url));
+    const send = this.#parts.clientFor(url);
+    const peerInfo = await readPartyInfo(send);
+    const own = peerInfo.keys.filter((each) => normal(each.url) === normal(peerInfo.url));
     if (own.every((each) => known.has(`${each.key} ${normal(each.url)}`))) return;
-    const versions = JSON.parse((await ask('/version/api')).text) as string[];
-    await this.#parts.p2p.introduce({ url: said.url, peers: [], keys: own }, versions);
+    const versions = JSON.parse((await send('/version/api')).text) as string[];
+    await this.#parts.p2p.introduce({ url: peerInfo.url, peers: [], keys: own }, versions);
   }
 }
 

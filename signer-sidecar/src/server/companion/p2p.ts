@@ -1,7 +1,7 @@
 /** Client for the local Tessera's P2P server. */
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
-import type { Ask } from './ask.ts';
+import type { SendRequest } from './ask.ts';
 import { encodePartyInfo, type PartyInfo, readPartyInfo } from './party-info.ts';
 
 /** Longer than Tessera's pool waits for a connection (30 s), so that Tessera's own error is received. */
@@ -15,15 +15,15 @@ const INTRODUCTION_TIMEOUT_MS = 10_000;
 const VERSION_NAMES: Readonly<Record<string, string>> = { '1.0': 'v1', '2.0': 'v2' };
 
 export class P2p {
-  readonly #ask: Ask;
+  readonly #send: SendRequest;
 
-  constructor(ask: Ask) {
-    this.#ask = ask;
+  constructor(send: SendRequest) {
+    this.#send = send;
   }
 
   /** Returns the local Tessera's party info, or undefined if it does not respond. */
   async partyInfo(): Promise<PartyInfo | undefined> {
-    return readPartyInfo(this.#ask).catch(() => undefined);
+    return readPartyInfo(this.#send).catch(() => undefined);
   }
 
   /** Returns the URLs of the peers that the local Tessera knows, or undefined if it does not respond. */
@@ -46,7 +46,7 @@ export class P2p {
       tesseraSupportedApiVersions: apiVersions.map((version) => VERSION_NAMES[version] ?? version).join(','),
     };
     const body = encodePartyInfo(other);
-    const { status, text } = await this.#ask('/partyinfo', { body, headers, timeoutMs: INTRODUCTION_TIMEOUT_MS });
+    const { status, text } = await this.#send('/partyinfo', { body, headers, timeoutMs: INTRODUCTION_TIMEOUT_MS });
     if (status !== 200) throw new Error(`Tessera returned HTTP ${status}: ${text.slice(0, 300)}`);
   }
 
@@ -58,7 +58,7 @@ export class P2p {
   async database(publicKey: string): Promise<DatabaseState> {
     const body = JSON.stringify({ type: 'INDIVIDUAL', publicKey, key: randomBytes(64).toString('base64') });
     try {
-      const { status, text } = await this.#ask('/resend', { body, timeoutMs: DATABASE_TIMEOUT_MS });
+      const { status, text } = await this.#send('/resend', { body, timeoutMs: DATABASE_TIMEOUT_MS });
       // A 404 for an unknown path would not prove a database lookup.
       if (status === 404 && /hash/i.test(text)) return { state: 'reachable' };
       // Strip the varying duration, so that the status does not change on every check.
@@ -72,7 +72,7 @@ export class P2p {
   /** Returns the certificate that Tessera serves. Tessera reads its certificate files only at startup. */
   async servedCertificate(): Promise<CertificateFacts | undefined> {
     try {
-      const { certificate } = await this.#ask('/upcheck');
+      const { certificate } = await this.#send('/upcheck');
       return certificate && factsOf(certificate);
     } catch {
       return undefined;

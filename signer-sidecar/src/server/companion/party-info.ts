@@ -1,5 +1,5 @@
 /** Tessera's party info: its URL, and the peers and keys that it knows. */
-import type { Ask } from './ask.ts';
+import type { SendRequest } from './ask.ts';
 
 export interface PartyInfo {
   readonly url: string;
@@ -10,8 +10,8 @@ export interface PartyInfo {
 }
 
 /** Fetches `GET /partyinfo`. @throws Error if the response is not Tessera's */
-export async function readPartyInfo(ask: Ask): Promise<PartyInfo> {
-  const { status, text } = await ask('/partyinfo');
+export async function readPartyInfo(send: SendRequest): Promise<PartyInfo> {
+  const { status, text } = await send('/partyinfo');
   if (status !== 200) throw new Error(`Tessera returned HTTP ${status}`);
   const {
     url,

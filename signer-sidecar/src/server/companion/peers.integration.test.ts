@@ -1,10 +1,10 @@
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ownManager } from './ask.ts';
+import { localTessera } from './ask.ts';
 import { P2p } from './p2p.ts';
 import { TesseraPeers } from './peers.ts';
 
@@ -22,9 +22,9 @@ const closed = (server: Server) => new Promise((resolve) => server.close(resolve
 
 beforeAll(async () => {
   const now = new Date();
-  const authority = await createAuthority({ commonName: 'alpha', now, days: 1 });
+  const alphaCa = await createCa({ commonName: 'alpha', now, days: 1 });
   const leaf = await issueCertificate({
-    authority,
+    ca: alphaCa,
     now,
     days: 1,
     commonName: 'x',
@@ -33,10 +33,10 @@ beforeAll(async () => {
     usages: ['server', 'client'],
   });
   tls = { cert: leaf.certificatePem, key: leaf.keyPem };
-  peer = createServer({ ...tls, ca: authority.certificatePem, requestCert: true }, (_, response) =>
+  peer = createServer({ ...tls, ca: alphaCa.certificatePem, requestCert: true }, (_, response) =>
     response.end("I'm up!"),
   );
-  ca = authority.certificatePem;
+  ca = alphaCa.certificatePem;
   own = createServer(tls, (_, response) =>
     response.end(JSON.stringify({ url: 'https://tessera.demo-alpha.svc:9000/', peers, keys: [] })),
   );
@@ -51,40 +51,40 @@ afterAll(async () => {
 test('reports a peer down after two failed polls and up again, once each', async () => {
   const at = port(peer);
   peers = [{ url: `https://localhost:${at}/` }, { url: 'https://tessera.demo-alpha.svc:9000' }, { url: 'no url' }];
-  const told: string[] = [];
-  const log = pino({}, { write: (line) => void told.push(JSON.parse(line).event) });
-  const known = () => new P2p(ownManager(`https://127.0.0.1:${port(own)}`, () => tls)).knownParties();
+  const events: string[] = [];
+  const log = pino({}, { write: (line) => void events.push(JSON.parse(line).event) });
+  const known = () => new P2p(localTessera(`https://127.0.0.1:${port(own)}`, () => tls)).knownParties();
   const watcher = new TesseraPeers({ known, tls: () => tls, log });
   expect(watcher.metrics(labels)).toBe('');
-  await watcher.look();
+  await watcher.poll();
   const series =
     'quorum_tessera_peer_up{consortium="demo",organization="alpha",tessera="alpha-tessera",peer="localhost"}';
   expect(watcher.metrics(labels)).toContain(`# TYPE quorum_tessera_peer_up gauge\n${series} 1\n`);
   await closed(peer);
-  await watcher.look();
+  await watcher.poll();
   expect(watcher.metrics(labels)).toContain(`${series} 1`);
-  await watcher.look();
-  await watcher.look();
+  await watcher.poll();
+  await watcher.poll();
   expect(watcher.metrics(labels)).toContain(`${series} 0`);
   await listening(peer, at);
-  await watcher.look();
+  await watcher.poll();
   expect(watcher.metrics(labels)).toContain(`${series} 1`);
-  expect(told).toEqual(['tessera_up', 'tessera_down', 'tessera_up']);
+  expect(events).toEqual(['tessera_up', 'tessera_down', 'tessera_up']);
   peers = [];
-  await watcher.look();
+  await watcher.poll();
   expect(watcher.metrics(labels)).toBe('');
 });
 
 test('lists a same-named Tessera in another namespace as a peer, but not the local one', async () => {
   const bravo = 'https://tessera.demo-bravo.svc:9000/';
   peers = [{ url: 'https://tessera.demo-alpha.svc:9000' }, { url: bravo }];
-  const p2p = new P2p(ownManager(`https://127.0.0.1:${port(own)}`, () => tls));
+  const p2p = new P2p(localTessera(`https://127.0.0.1:${port(own)}`, () => tls));
   expect(await p2p.knownParties()).toEqual([bravo]);
 });
 
 test('reports peers by name, with the error for an untrusted or refusing peer', async () => {
   const now = new Date();
-  const stranger = await createAuthority({ commonName: 'stranger', now, days: 1 });
+  const untrustedCa = await createCa({ commonName: 'stranger', now, days: 1 });
   const subject = {
     now,
     days: 1,
@@ -93,9 +93,9 @@ test('reports peers by name, with the error for an untrusted or refusing peer', 
     dnsNames: ['localhost'],
     usages: ['server', 'client'] as const,
   };
-  const foreign = await issueCertificate({ authority: stranger, ...subject });
+  const foreign = await issueCertificate({ ca: untrustedCa, ...subject });
   const closedToUs = createServer(
-    { ...tls, ca: stranger.certificatePem, requestCert: true, rejectUnauthorized: true },
+    { ...tls, ca: untrustedCa.certificatePem, requestCert: true, rejectUnauthorized: true },
     (_, response) => response.end(),
   );
   const impostor = createServer({ cert: foreign.certificatePem, key: foreign.keyPem }, (_, response) => response.end());
@@ -109,12 +109,12 @@ test('reports peers by name, with the error for an untrusted or refusing peer', 
   const watcher = new TesseraPeers({
     known: async () => named,
     tls: () => tls,
-    authorities: () => [ca],
+    trustedCas: () => [ca],
     log: pino({ level: 'silent' }),
   });
-  await watcher.look();
+  await watcher.poll();
   expect(watcher.status().map(({ name }) => name)).toEqual(['bravo-tessera']); // One failed poll does not yet mark the others as down.
-  await watcher.look();
+  await watcher.poll();
   const [bravo, charlie, delta, echo] = watcher.status();
   expect(bravo).toMatchObject({ name: 'bravo-tessera', reachable: true, certificateExpiresAt: expect.any(String) });
   expect(charlie).toMatchObject({ name: 'charlie-tessera', reachable: false, error: expect.any(String) });
@@ -140,10 +140,10 @@ test('times out a peer whose response never ends', async () => {
     return what;
   };
   try {
-    const asked = ownManager(url, () => tls)('/partyinfo');
-    await expect(afterAWhile(asked)).rejects.toThrow('in time');
-    await afterAWhile(watcher.look());
-    await afterAWhile(watcher.look());
+    const pending = localTessera(url, () => tls)('/partyinfo');
+    await expect(afterAWhile(pending)).rejects.toThrow('in time');
+    await afterAWhile(watcher.poll());
+    await afterAWhile(watcher.poll());
   } finally {
     vi.useRealTimers();
   }

@@ -5,7 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import type { NamedPeer, PeerStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { endAfter } from './ask.ts';
+import { setDeadline } from './ask.ts';
 import type { MetricLabels } from './metrics.ts';
 import { labelText } from './metrics.ts';
 
@@ -13,14 +13,14 @@ const TIMEOUT_MS = 3_000;
 /** Maximum number of peers to poll, which also bounds the metric series. */
 const MAX_PEERS = 100;
 /** Consecutive failed polls until a peer counts as down. */
-const LOOKS = 2;
+const FAILURES_UNTIL_DOWN = 2;
 
 export interface TesseraPeersParts {
   /** Returns the configured peers, or else the URLs that the local Tessera knows; undefined if it does not respond. */
   known(): Promise<readonly (NamedPeer | string)[] | undefined>;
   tls(): Pick<TlsFiles, 'cert' | 'key'>;
   /** Returns the CAs of the peers, as PEM. If undefined, peer certificates are not verified. */
-  authorities?(): readonly string[] | undefined;
+  trustedCas?(): readonly string[] | undefined;
   log: Logger;
 }
 
@@ -43,13 +43,13 @@ export class TesseraPeers {
   }
 
   start(everyMs = 10_000): void {
-    const turn = () =>
-      this.look()
+    const tick = () =>
+      this.poll()
         .catch((error: unknown) => this.#parts.log.debug({ err: error }, "cannot check Tessera's peers"))
         .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, everyMs).unref();
+          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
         });
-    void turn();
+    void tick();
   }
 
   stop(): void {
@@ -57,7 +57,7 @@ export class TesseraPeers {
     clearTimeout(this.#timer);
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const found = await this.#parts.known();
     if (found === undefined) return;
     const wanted = new Map<string, string>();
@@ -68,34 +68,34 @@ export class TesseraPeers {
       wanted.set(url, typeof each === 'string' ? host : each.name);
     }
     for (const url of this.#peers.keys()) if (!wanted.has(url)) this.#peers.delete(url);
-    await Promise.all([...wanted].map(([url, name]) => this.#lookAt(url, name)));
+    await Promise.all([...wanted].map(([url, name]) => this.#pollPeer(url, name)));
   }
 
-  async #lookAt(url: string, name: string): Promise<void> {
+  async #pollPeer(url: string, name: string): Promise<void> {
     const peer: Peer = this.#peers.get(url) ?? { name, up: undefined, failures: 0 };
     peer.name = name;
     this.#peers.set(url, peer);
-    const error = await this.#ask(url, peer).then(
+    const error = await this.#upcheck(url, peer).then(
       () => undefined,
       (reason: Error) => reason.message,
     );
     peer.failures = error === undefined ? 0 : peer.failures + 1;
     if (error === undefined) delete peer.error;
     else peer.error = error.slice(0, 200);
-    const told = error === undefined ? true : peer.failures >= LOOKS ? false : peer.up;
-    if (told === undefined || told === peer.up) return;
-    peer.up = told;
-    const event = told ? 'tessera_up' : 'tessera_down';
+    const up = error === undefined ? true : peer.failures >= FAILURES_UNTIL_DOWN ? false : peer.up;
+    if (up === undefined || up === peer.up) return;
+    peer.up = up;
+    const event = up ? 'tessera_up' : 'tessera_down';
     this.#parts.log.info(
-      { event, subject: url, member: name, ...(told ? {} : { error }) },
+      { event, subject: url, member: name, ...(up ? {} : { error }) },
       'Tessera peer reachability changed',
     );
   }
 
   /** Sends `/upcheck` over mutual TLS. A response proves that each side accepts the other's certificate. */
-  #ask(url: string, peer: Peer): Promise<void> {
+  #upcheck(url: string, peer: Peer): Promise<void> {
     const { cert, key } = this.#parts.tls();
-    const ca = this.#parts.authorities?.();
+    const ca = this.#parts.trustedCas?.();
     return new Promise((resolve, reject) => {
       const call = request(
         new URL('/upcheck', url),
@@ -113,7 +113,7 @@ export class TesseraPeers {
           else reject(new Error(`the peer returned HTTP ${response.statusCode}`));
         },
       );
-      endAfter(TIMEOUT_MS, call, reject);
+      setDeadline(TIMEOUT_MS, call, reject);
       call.on('socket', (socket) =>
         socket.once('secureConnect', () => {
           const { raw } = (socket as TLSSocket).getPeerCertificate();

@@ -9,12 +9,12 @@ import { createServer, type Server } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { SecureContextOptions } from 'node:tls';
-import type { CompanionConfig } from '@quorum-operator/common/contracts/companion-config.ts';
+import type { TesseraSidecarConfig } from '@quorum-operator/common/contracts/companion-config.ts';
 import { KEY_MISSING } from '../../adapters/tessera/client.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { managerBySocket } from './ask.ts';
+import { tesseraBySocket } from './ask.ts';
 
-type RelayConfig = NonNullable<CompanionConfig['q2tRelay']>;
+type RelayConfig = NonNullable<TesseraSidecarConfig['q2tRelay']>;
 
 const PAYLOAD_PATH = /^(\/transaction\/[^/?]+)(\?|$)/;
 
@@ -57,6 +57,6 @@ async function relay(config: RelayConfig, incoming: IncomingMessage, response: S
 
 /** A key that is missing for any other reason may come back, and skipping its payloads would corrupt the private state. */
 async function isForForgottenKey({ socket, forgottenKeys }: RelayConfig, payloadPath: string): Promise<boolean> {
-  const { status, text: participants } = await managerBySocket(socket)(`${payloadPath}/participants`);
+  const { status, text: participants } = await tesseraBySocket(socket)(`${payloadPath}/participants`);
   return status === 200 && participants.split(',').some((key) => forgottenKeys.includes(key));
 }

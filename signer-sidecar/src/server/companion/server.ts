@@ -5,7 +5,7 @@ import { createServer as createHttpsServer, type Server as HttpsServer, type Ser
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
-import type { CompanionConfig } from '@quorum-operator/common/contracts/companion-config.ts';
+import type { TesseraSidecarConfig } from '@quorum-operator/common/contracts/companion-config.ts';
 import { jvmFacts } from '@quorum-operator/common/contracts/jvm.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
@@ -17,7 +17,7 @@ import { readTlsFiles, type TlsFiles, TlsWatcher } from '../../base/tls-files.ts
 import { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
 import { readEvidence } from '../evidence/read.ts';
-import { managerBySocket, otherManager, ownManager } from './ask.ts';
+import { localTessera, peerTessera, tesseraBySocket } from './ask.ts';
 import { databaseFile } from './database-file.ts';
 import { Introductions } from './introductions.ts';
 import { type MetricLabels, stateMetrics, tesseraMetrics, upMetric } from './metrics.ts';
@@ -28,7 +28,7 @@ import { Tessera } from './tessera.ts';
 import { TesseraWatch } from './watch.ts';
 import { freeBytesIn } from './write-probe.ts';
 
-export interface Companion {
+export interface TesseraSidecar {
   readonly opsPort: number;
   readonly probesPort: number;
   stop(): Promise<void>;
@@ -42,16 +42,16 @@ const STOP_MS = 5_000;
 const MAX_BODY_BYTES = 16 * 1024;
 
 /** Starts the two listeners: mutual TLS for operator and monitoring, and plain status codes for the kubelet. */
-export async function startCompanion(config: CompanionConfig, log: Logger): Promise<Companion> {
+export async function startTesseraSidecar(config: TesseraSidecarConfig, log: Logger): Promise<TesseraSidecar> {
   let files = readTlsFiles(config.tls);
   const tls = () => files;
   const members = () => config.membersCaFiles?.map((file) => readFileSync(file, 'utf8'));
-  const tessera = new Tessera(managerBySocket(config.tessera.thirdParty), config.tessera.publicKeys[0]);
-  const p2p = new P2p(ownManager(config.tessera.p2p, tls));
+  const tessera = new Tessera(tesseraBySocket(config.tessera.thirdParty), config.tessera.publicKeys[0]);
+  const p2p = new P2p(localTessera(config.tessera.p2p, tls));
   const introductions = new Introductions({
     peers: config.peers ?? [],
     p2p,
-    ask: (url) => otherManager(url, tls, () => members() ?? []),
+    clientFor: (url) => peerTessera(url, tls, () => members() ?? []),
     log,
   });
   const { databaseDirectory } = config;
@@ -67,7 +67,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
   const peers = new TesseraPeers({
     known: async () => config.peers ?? p2p.knownParties(),
     tls,
-    authorities: members,
+    trustedCas: members,
     log,
   });
   const evidence = new EvidenceCollector({
@@ -84,13 +84,13 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
   });
   const dns = new DnsWatch();
   const ops = createHttpsServer(serverOptions(files), (request, response) => {
-    answerOps({ config, tessera, watch, peers, evidence, dns, files }, request, response).catch((error) => {
+    handleOps({ config, tessera, watch, peers, evidence, dns, files }, request, response).catch((error) => {
       log.error({ error: String(error) }, 'ops request failed');
       if (!response.headersSent) send(response, 500, 'text/plain', 'internal error\n');
     });
   });
   const probes = createHttpServer({ headersTimeout: 5_000, requestTimeout: 5_000 }, (request, response) => {
-    answerProbe(tessera, watch, request.url ?? '').then(
+    handleProbe(tessera, watch, request.url ?? '').then(
       (status) => response.writeHead(status).end(),
       () => response.writeHead(503).end(),
     );
@@ -123,7 +123,7 @@ export async function startCompanion(config: CompanionConfig, log: Logger): Prom
 }
 
 interface OpsParts {
-  readonly config: CompanionConfig;
+  readonly config: TesseraSidecarConfig;
   readonly tessera: Tessera;
   readonly watch: TesseraWatch;
   readonly peers: TesseraPeers;
@@ -132,19 +132,19 @@ interface OpsParts {
   readonly files: TlsFiles;
 }
 
-async function answerOps(parts: OpsParts, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleOps(parts: OpsParts, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { config, files } = parts;
   const { raw } = (request.socket as TLSSocket).getPeerCertificate();
   const caller = identifyCertificate(raw, files, config.node);
   if (caller instanceof RpcError) return send(response, 403, 'text/plain', `${caller.message}\n`);
-  if (caller.role === 'backup') return answerBackup(config, request, response);
+  if (caller.role === 'backup') return handleBackup(config, request, response);
   if (caller.role !== 'operator' && caller.role !== 'monitoring') {
     return send(response, 403, 'text/plain', `the role ${caller.role} is not allowed to use this port\n`);
   }
   const path = (request.url ?? '').split('?')[0];
   if (request.method === 'POST' && path === '/reach') {
     return caller.role === 'operator'
-      ? answerReach(request, response)
+      ? handleReach(request, response)
       : send(response, 403, 'text/plain', 'only the operator is allowed to use this path\n');
   }
   if (request.method !== 'GET') return send(response, 405, 'text/plain', 'only GET is allowed\n');
@@ -155,8 +155,8 @@ async function answerOps(parts: OpsParts, request: IncomingMessage, response: Se
 }
 
 /** Serves the embedded database, the only path open to the backup role. It holds encrypted payloads and no keys. */
-async function answerBackup(
-  { databaseDirectory }: CompanionConfig,
+async function handleBackup(
+  { databaseDirectory }: TesseraSidecarConfig,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -175,7 +175,7 @@ async function answerBackup(
 }
 
 /** Tests connections from this pod, so that the operator can check its NetworkPolicies. */
-async function answerReach(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleReach(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const parsed = reachRequest.safeParse(
     await readBody(request, MAX_BODY_BYTES)
       .then(JSON.parse)
@@ -219,7 +219,7 @@ async function status({ config, watch, peers, dns, files }: OpsParts): Promise<T
 }
 
 /** Returns only a status code, because this listener is unauthenticated. */
-async function answerProbe(tessera: Tessera, watch: TesseraWatch, url: string): Promise<number> {
+async function handleProbe(tessera: Tessera, watch: TesseraWatch, url: string): Promise<number> {
   if (url === '/livez') return 200;
   // Liveness ignores the database, because restarting Tessera would not bring it back.
   if (url === '/livez/tessera') return (await tessera.up()) ? 200 : 503;

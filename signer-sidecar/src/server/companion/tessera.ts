@@ -1,4 +1,4 @@
-import type { Ask } from './ask.ts';
+import type { SendRequest } from './ask.ts';
 
 const TIMEOUT_MS = 2_000;
 /** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */
@@ -6,12 +6,12 @@ const STORE_TIMEOUT_MS = 600_000;
 
 /** Client for the local Tessera's third-party server. */
 export class Tessera {
-  readonly #ask: Ask;
+  readonly #send: SendRequest;
   readonly #sender: string | undefined;
 
   /** @param sender public key for test writes, base64 */
-  constructor(ask: Ask, sender?: string) {
-    this.#ask = ask;
+  constructor(send: SendRequest, sender?: string) {
+    this.#send = send;
     this.#sender = sender;
   }
 
@@ -46,13 +46,13 @@ export class Tessera {
    * Stores a test payload that is never distributed. There is no other way to check that the database is writable.
    * @returns the reason after a server error or no response; otherwise undefined
    */
-  async refusalToStore(): Promise<string | undefined> {
+  async testWrite(): Promise<string | undefined> {
     const body = JSON.stringify({
       payload: Buffer.from('looked at by its companion').toString('base64'),
       from: this.#sender,
     });
     try {
-      const { status, text } = await this.#ask('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
+      const { status, text } = await this.#send('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
       return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
     } catch (error) {
       return `a test write got no response: ${(error as Error).message}`;
@@ -60,7 +60,7 @@ export class Tessera {
   }
 
   async #get(path: string): Promise<string> {
-    const { status, text } = await this.#ask(path, { timeoutMs: TIMEOUT_MS });
+    const { status, text } = await this.#send(path, { timeoutMs: TIMEOUT_MS });
     if (status !== 200) throw new Error(`${path} returned HTTP ${status}`);
     return text;
   }

@@ -8,11 +8,11 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 it('reports a read-only database, keeps the pod ready and retries the write soon', async () => {
-  const refusalToStore = vi.fn<() => Promise<string | undefined>>().mockResolvedValue('it answered 500');
+  const testWrite = vi.fn<() => Promise<string | undefined>>().mockResolvedValue('it answered 500');
   const watch = new TesseraWatch({
-    tessera: { up: async () => true, facts: async () => ({ publicKeys: ['key'] }), refusalToStore },
+    tessera: { up: async () => true, facts: async () => ({ publicKeys: ['key'] }), testWrite },
     p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
-    introductions: { made: () => true },
+    introductions: { ensure: () => true },
     publicKeys: ['key'],
     log: pino({ level: 'silent' }),
   });
@@ -23,31 +23,31 @@ it('reports a read-only database, keeps the pod ready and retries the write soon
   await after(0);
   expect(await after(3)).toEqual({ state: 'readOnly', message: 'it answered 500' });
   expect(await watch.ready()).toBe(true);
-  refusalToStore.mockResolvedValue(undefined);
+  testWrite.mockResolvedValue(undefined);
   await after(11);
   expect(await after(3)).toEqual({ state: 'reachable' });
   // After a successful write, the next one is ten minutes later.
   for (let minute = 0; minute < 9; minute++) await after(60);
-  expect(refusalToStore).toHaveBeenCalledTimes(2);
+  expect(testWrite).toHaveBeenCalledTimes(2);
   await after(120);
-  expect(refusalToStore).toHaveBeenCalledTimes(3);
+  expect(testWrite).toHaveBeenCalledTimes(3);
 });
 
 it('is not ready until the peers are registered', async () => {
-  let told = false;
+  let introduced = false;
   const watch = new TesseraWatch({
     tessera: {
       up: async () => true,
       facts: async () => ({ publicKeys: ['key'] }),
-      refusalToStore: async () => undefined,
+      testWrite: async () => undefined,
     },
     p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
-    introductions: { made: () => told },
+    introductions: { ensure: () => introduced },
     publicKeys: ['key'],
     log: pino({ level: 'silent' }),
   });
   expect(await watch.ready()).toBe(false);
-  told = true;
+  introduced = true;
   await vi.advanceTimersByTimeAsync(3_000);
   expect(await watch.ready()).toBe(true);
 });
@@ -57,48 +57,48 @@ function watching(change: Partial<TesseraWatchParts['tessera']>, parts: Partial<
     tessera: {
       up: async () => true,
       facts: async () => ({ publicKeys: ['key'] }),
-      refusalToStore: async () => undefined,
+      testWrite: async () => undefined,
       ...change,
     },
     p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
-    introductions: { made: () => true },
+    introductions: { ensure: () => true },
     publicKeys: ['key'],
     log: pino({ level: 'silent' }),
     ...parts,
   });
   return async (seconds: number): Promise<string> => {
     await vi.advanceTimersByTimeAsync(seconds * 1_000);
-    const looked = watch.get();
+    const observation = watch.get();
     await vi.advanceTimersByTimeAsync(1_000);
-    return (await looked).database.state;
+    return (await observation).database.state;
   };
 }
 
 it('never reports a full database as healthy after startup', async () => {
-  expect(await watching({ refusalToStore: async () => 'it answered 500' })(0)).toBe('readOnly');
+  expect(await watching({ testWrite: async () => 'it answered 500' })(0)).toBe('readOnly');
 });
 
 it('reports a hanging write and starts no second one', async () => {
   const { promise, resolve } = Promise.withResolvers<undefined>();
-  const refusalToStore = vi.fn(() => promise);
-  const after = watching({ refusalToStore });
+  const testWrite = vi.fn(() => promise);
+  const after = watching({ testWrite });
   await after(0);
   expect([await after(11), await after(60)]).toEqual(['readOnly', 'readOnly']);
   resolve(undefined);
   expect(await after(3)).toBe('reachable');
-  expect(refusalToStore).toHaveBeenCalledTimes(1);
+  expect(testWrite).toHaveBeenCalledTimes(1);
 });
 
 it('counts a write without a response as failed', async () => {
   const tessera = new Tessera(() => Promise.reject(new Error('socket hang up')));
-  expect(await tessera.refusalToStore()).toContain('socket hang up');
+  expect(await tessera.testWrite()).toContain('socket hang up');
 });
 
 it('immediately detects a database that returns read-only after an outage', async () => {
   let database: DatabaseState = { state: 'reachable' };
   let refusal: string | undefined;
   const p2p = { database: async () => database, servedCertificate: async () => undefined };
-  const after = watching({ refusalToStore: async () => refusal }, { p2p });
+  const after = watching({ testWrite: async () => refusal }, { p2p });
   expect(await after(0)).toBe('reachable');
   database = { state: 'unreachable', message: 'failover' };
   await after(3);

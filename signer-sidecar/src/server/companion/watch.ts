@@ -2,16 +2,16 @@
 
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
-import { DatabaseLook } from './database.ts';
+import { DatabaseProbe } from './database.ts';
 import type { Introductions } from './introductions.ts';
 import type { P2p } from './p2p.ts';
 import type { Tessera } from './tessera.ts';
 import { WriteProbe } from './write-probe.ts';
 
 /** Consecutive failed checks until the database counts as unreachable. */
-const LOOKS = 2;
+const FAILURES_UNTIL_DOWN = 2;
 
-export interface Looked {
+export interface TesseraObservation {
   readonly up: boolean;
   readonly version?: string;
   readonly publicKeys?: readonly string[];
@@ -24,9 +24,9 @@ export interface Looked {
 }
 
 export interface TesseraWatchParts {
-  readonly tessera: Pick<Tessera, 'up' | 'facts' | 'refusalToStore'>;
+  readonly tessera: Pick<Tessera, 'up' | 'facts' | 'testWrite'>;
   readonly p2p: Pick<P2p, 'database' | 'servedCertificate'>;
-  readonly introductions: Pick<Introductions, 'made'>;
+  readonly introductions: Pick<Introductions, 'ensure'>;
   /** Public keys that Tessera must have, in base64. */
   readonly publicKeys: readonly string[];
   /** Free space on the volume of an embedded database. */
@@ -36,23 +36,23 @@ export interface TesseraWatchParts {
 
 export class TesseraWatch {
   readonly #parts: TesseraWatchParts;
-  readonly #database: DatabaseLook;
+  readonly #database: DatabaseProbe;
   readonly #writes: WriteProbe;
-  #last: { at: number; looked: Promise<Looked> } | undefined;
+  #last: { at: number; observation: Promise<TesseraObservation> } | undefined;
   #failures = 0;
-  #told: string | undefined;
+  #logged: string | undefined;
 
   constructor(parts: TesseraWatchParts) {
     this.#parts = parts;
-    this.#database = new DatabaseLook((publicKey) => parts.p2p.database(publicKey));
-    this.#writes = new WriteProbe(() => parts.tessera.refusalToStore(), parts.freeBytes);
+    this.#database = new DatabaseProbe((publicKey) => parts.p2p.database(publicKey));
+    this.#writes = new WriteProbe(() => parts.tessera.testWrite(), parts.freeBytes);
   }
 
   /** Returns an observation at most two seconds old. Concurrent callers share one. */
-  get(): Promise<Looked> {
+  get(): Promise<TesseraObservation> {
     const now = performance.now();
-    if (this.#last === undefined || now - this.#last.at > 2_000) this.#last = { at: now, looked: this.#look() };
-    return this.#last.looked;
+    if (this.#last === undefined || now - this.#last.at > 2_000) this.#last = { at: now, observation: this.#observe() };
+    return this.#last.observation;
   }
 
   /** Whether Tessera responds, has its keys, knows its peers and reaches its database. */
@@ -61,7 +61,7 @@ export class TesseraWatch {
     return up && missingKeys.length === 0 && introduced && database.state !== 'unreachable';
   }
 
-  async #look(): Promise<Looked> {
+  async #observe(): Promise<TesseraObservation> {
     const { tessera, p2p, publicKeys, introductions } = this.#parts;
     const [up, facts] = await Promise.all([tessera.up(), tessera.facts()]);
     const missingKeys = publicKeys.filter((key) => !facts.publicKeys?.includes(key));
@@ -76,22 +76,29 @@ export class TesseraWatch {
     if (!up || found.state === 'unreachable') this.#writes.expire();
     const refusal = settled.state === 'reachable' ? await this.#writes.refusal() : undefined;
     const database: DatabaseState = refusal === undefined ? settled : { state: 'readOnly', message: refusal };
-    const introduced = introductions.made(up);
-    const looked = { up, ...facts, missingKeys, database, introduced, ...(served === undefined ? {} : { served }) };
-    this.#tell(looked);
-    return looked;
+    const introduced = introductions.ensure(up);
+    const observation = {
+      up,
+      ...facts,
+      missingKeys,
+      database,
+      introduced,
+      ...(served === undefined ? {} : { served }),
+    };
+    this.#logChange(observation);
+    return observation;
   }
 
   #settled(found: DatabaseState): DatabaseState {
     this.#failures = found.state === 'unreachable' ? this.#failures + 1 : 0;
-    if (found.state !== 'unreachable' || this.#failures >= LOOKS) return found;
+    if (found.state !== 'unreachable' || this.#failures >= FAILURES_UNTIL_DOWN) return found;
     return { state: 'unknown', message: found.message };
   }
 
-  #tell({ up, missingKeys, database }: Looked): void {
+  #logChange({ up, missingKeys, database }: TesseraObservation): void {
     const state = `${up} ${missingKeys.join()} ${database.state}`;
-    if (state === this.#told) return;
-    this.#told = state;
+    if (state === this.#logged) return;
+    this.#logged = state;
     this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database }, 'Tessera state changed');
   }
 }

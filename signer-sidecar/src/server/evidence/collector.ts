@@ -2,27 +2,27 @@ import type {
   BurstEvidence,
   DatabaseEvidence,
   Evidence,
-  ProcessToProve,
+  ProcessSelector,
   SelfTests,
   UnixSocketEvidence,
 } from '@quorum-operator/common/contracts/evidence.ts';
-import { type DatabaseToTry, tryDatabase } from './database.ts';
-import { type DoorToTry, tryBurst, tryDoor } from './door.ts';
-import { type ListenerToTry, type OwnTls, tryListener, tryUnixSocket } from './handshake.ts';
-import { NowAndThen } from './now-and-then.ts';
+import { type DatabaseTarget, probeDatabase } from './database.ts';
+import { type GatewayTarget, probeBurst, probeGateway } from './door.ts';
+import { type ListenerTarget, type OwnTls, probeListener, probeUnixSocket } from './handshake.ts';
+import { BackgroundProbe } from './now-and-then.ts';
 import { readEvidence } from './read.ts';
 import { SelfTestRuns } from './self-test-runs.ts';
 import { listeningSockets } from './sockets.ts';
 
 export interface CollectorParts {
-  readonly processes: readonly ProcessToProve[];
+  readonly processes: readonly ProcessSelector[];
   readonly tls: () => OwnTls;
   /** Returns the pod's TLS ports. A function, because the ports are known only after listening. */
-  readonly listeners: () => readonly ListenerToTry[];
+  readonly listeners: () => readonly ListenerTarget[];
   readonly unixSockets?: readonly Omit<UnixSocketEvidence, 'answers'>[];
-  readonly door?: DoorToTry | undefined;
+  readonly gateway?: GatewayTarget | undefined;
   /** The Postgres server that the pod's program uses. */
-  readonly database?: DatabaseToTry | undefined;
+  readonly database?: DatabaseTarget | undefined;
   readonly selfTests?: ((all: boolean) => Promise<SelfTests>) | undefined;
 }
 
@@ -33,22 +33,22 @@ const FRESH_MS = 8_000;
 export class EvidenceCollector {
   readonly #parts: CollectorParts;
   #last: { at: number; evidence: Promise<Evidence> } | undefined;
-  readonly #burst: NowAndThen<BurstEvidence> | undefined;
-  readonly #database: NowAndThen<DatabaseEvidence> | undefined;
+  readonly #burst: BackgroundProbe<BurstEvidence> | undefined;
+  readonly #database: BackgroundProbe<DatabaseEvidence> | undefined;
   readonly #selfTests: SelfTestRuns | undefined;
 
   constructor(parts: CollectorParts) {
     this.#parts = parts;
-    const { door, database } = parts;
+    const { gateway, database } = parts;
     this.#burst =
-      door &&
-      new NowAndThen(
-        () => tryBurst(door),
+      gateway &&
+      new BackgroundProbe(
+        () => probeBurst(gateway),
         ({ refused, othersServed }) => refused > 0 && othersServed,
       );
     const isClosed = ({ plaintext, withoutCertificate }: DatabaseEvidence) =>
       plaintext.outcome === 'refused' && withoutCertificate.outcome === 'refused';
-    this.#database = database && new NowAndThen(() => tryDatabase(database), isClosed);
+    this.#database = database && new BackgroundProbe(() => probeDatabase(database), isClosed);
     this.#selfTests = parts.selfTests && new SelfTestRuns(parts.selfTests);
   }
 
@@ -59,13 +59,13 @@ export class EvidenceCollector {
   }
 
   async #collect(): Promise<Evidence> {
-    const { processes, tls, listeners, unixSockets, door } = this.#parts;
+    const { processes, tls, listeners, unixSockets, gateway } = this.#parts;
     const evidence = readEvidence(processes);
     const listening = listeningSockets();
-    const [tried, asked, doorEvidence] = await Promise.all([
-      Promise.all(listeners().map((listener) => tryListener(listener, tls()))),
-      unixSockets && Promise.all(unixSockets.map(tryUnixSocket)),
-      door === undefined ? undefined : tryDoor(door),
+    const [tried, socketEvidence, gatewayEvidence] = await Promise.all([
+      Promise.all(listeners().map((listener) => probeListener(listener, tls()))),
+      unixSockets && Promise.all(unixSockets.map(probeUnixSocket)),
+      gateway === undefined ? undefined : probeGateway(gateway),
     ]);
     const burst = this.#burst?.latest();
     const database = this.#database?.latest();
@@ -74,10 +74,10 @@ export class EvidenceCollector {
       ...evidence,
       ...(listening === undefined ? {} : { listening }),
       listeners: tried,
-      ...(asked === undefined ? {} : { unixSockets: asked }),
-      ...(doorEvidence === undefined
+      ...(socketEvidence === undefined ? {} : { unixSockets: socketEvidence }),
+      ...(gatewayEvidence === undefined
         ? {}
-        : { door: { ...doorEvidence, ...(selfTests === undefined ? {} : { selfTests }) } }),
+        : { door: { ...gatewayEvidence, ...(selfTests === undefined ? {} : { selfTests }) } }),
       ...(burst === undefined ? {} : { burst }),
       ...(database === undefined ? {} : { database }),
     };

@@ -1,7 +1,7 @@
 /** Probes whether a Postgres server admits clients without TLS or without a certificate, using its wire protocol. */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { DatabaseAnswer, DatabaseEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { DatabaseEvidence, DatabaseLoginResult } from '@quorum-operator/common/contracts/evidence.ts';
 
 const TIMEOUT_MS = 4_000;
 /** Protocol version 3.0, and the code that requests TLS in its place. */
@@ -13,7 +13,7 @@ const NOT_AUTHORIZED = /^28/;
 const POOLER_REFUSES = /^08P01 (SSL required|login rejected|certificate authentication failed)/;
 
 /** The server to probe. User and database name matter, because the server's rules depend on them. */
-export interface DatabaseToTry {
+export interface DatabaseTarget {
   readonly host: string;
   readonly port: number;
   readonly name: string;
@@ -21,15 +21,15 @@ export interface DatabaseToTry {
 }
 
 /** Opens two connections that send only the startup message. No password is sent, so no login fails. */
-export async function tryDatabase(database: DatabaseToTry): Promise<DatabaseEvidence> {
-  const [plaintext, withoutCertificate] = await Promise.all([ask(database, false), ask(database, true)]);
+export async function probeDatabase(database: DatabaseTarget): Promise<DatabaseEvidence> {
+  const [plaintext, withoutCertificate] = await Promise.all([tryStartup(database, false), tryStartup(database, true)]);
   return { time: new Date().toISOString(), plaintext, withoutCertificate };
 }
 
-function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<DatabaseAnswer> {
+function tryStartup({ host, port, name, user }: DatabaseTarget, tls: boolean): Promise<DatabaseLoginResult> {
   return new Promise((resolve) => {
     const plain = connect({ host, port });
-    const end = (answer: DatabaseAnswer) => {
+    const end = (answer: DatabaseLoginResult) => {
       clearTimeout(timer);
       plain.destroy();
       resolve(answer);
@@ -37,7 +37,7 @@ function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<D
     const failed = (error: unknown) => end({ outcome: 'unreachable', error: String(error).slice(0, 120) });
     const timer = setTimeout(failed, TIMEOUT_MS, 'timed out without a response');
     const introduce = (socket: Socket) => {
-      socket.once('data', (bytes: Buffer) => end(answerOf(bytes)));
+      socket.once('data', (bytes: Buffer) => end(classifyResponse(bytes)));
       socket.write(startup(user, name));
     };
     plain.once('error', failed);
@@ -66,7 +66,7 @@ function ask({ host, port, name, user }: DatabaseToTry, tls: boolean): Promise<D
 }
 
 /** Classifies the server's first message: admitted, a password request, or an error. */
-function answerOf(bytes: Buffer): DatabaseAnswer {
+function classifyResponse(bytes: Buffer): DatabaseLoginResult {
   const type = bytes.toString('latin1', 0, 1);
   if (type === 'R') return { outcome: bytes.length >= 9 && bytes.readInt32BE(5) === 0 ? 'admitted' : 'asksPassword' };
   const fields = bytes.toString('utf8', 5).split('\0');

@@ -22,10 +22,10 @@ import { serviceCheckpointKey } from '../../domain/audit/checkpoints.ts';
 import { auditEntry } from '../../domain/audit/entry.ts';
 import { AuditLog } from '../../domain/audit/log.ts';
 import { selfTestDigest } from '../../domain/audit/self-test.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 import { CANARY } from './canary.ts';
-import { tryDoor } from './door.ts';
-import { tryListener } from './handshake.ts';
+import { probeGateway } from './door.ts';
+import { probeListener } from './handshake.ts';
 import { parseReadOnlyRoot } from './parse.ts';
 import { reach } from './reach.ts';
 import { runSelfTests } from './self-tests.ts';
@@ -38,7 +38,7 @@ const log = pino({ level: 'silent' });
 let pki: TestPki;
 let chain: TestChain;
 let store: EmbeddedStore;
-let door: RunningDoor;
+let gateway: RunningGateway;
 /** A retired account. */
 const OLD = { name: 'old', address: `0x${'0d'.repeat(20)}`, keyId: '02' };
 
@@ -66,25 +66,25 @@ beforeAll(async () => {
       database: { kind: 'embedded', directory: 'memory://' },
     },
   });
-  door = await startDoor(config, log, { hsm, store });
+  gateway = await startGateway(config, log, { hsm, store });
 });
 
 it('listens on every IP family of the host', async () => {
   const loopback = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(({ internal }) => internal));
-  const targets = loopback.flatMap(({ address }) => Object.values(door.ports).map((port) => ({ address, port })));
+  const targets = loopback.flatMap(({ address }) => Object.values(gateway.ports).map((port) => ({ address, port })));
   expect(targets.length).toBeGreaterThanOrEqual(3);
   expect(await reach(targets)).toMatchObject(targets.map(() => ({ outcome: 'open' })));
 });
 
 afterAll(async () => {
-  await door.stop();
+  await gateway.stop();
   await chain.stop();
   pki.remove();
 });
 
 async function evidence(): Promise<Evidence> {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
-  const reply = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
+  const reply = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
   expect(reply.status).toBe(200);
   return reply.body as Evidence;
 }
@@ -107,50 +107,56 @@ describe('gateway evidence', () => {
   });
 
   it('reports the refused calls and the CORS results', async () => {
-    const { door: seen, listening } = await evidence();
-    expect(seen?.withoutToken.status).toBe(401);
-    expect(seen?.foreignToken?.status).toBe(401);
-    expect(seen?.wrongScope).toMatchObject({ code: -32001 });
-    expect(seen?.neverExposed.length).toBeGreaterThan(0);
-    for (const call of seen!.neverExposed) expect(call.code, call.what).toBeLessThan(0);
-    expect(seen?.listedOrigin).toMatchObject({ status: 204, allowedOrigin: 'https://app.example' });
-    expect(seen?.unlistedOrigin).toMatchObject({ status: 403 });
-    expect(seen?.unlistedOrigin.allowedOrigin).toBeUndefined();
-    expect(seen?.accounts).toEqual([]);
-    expect(seen?.token).toEqual({ label: 'accounts', serial: '0123' });
-    expect(seen?.limits.burst).toBe(400);
-    expect(listening?.map(({ port }) => port)).toContain(door.ports.ops);
+    const { door: observed, listening } = await evidence();
+    expect(observed?.withoutToken.status).toBe(401);
+    expect(observed?.foreignToken?.status).toBe(401);
+    expect(observed?.wrongScope).toMatchObject({ code: -32001 });
+    expect(observed?.neverExposed.length).toBeGreaterThan(0);
+    for (const call of observed!.neverExposed) expect(call.code, call.what).toBeLessThan(0);
+    expect(observed?.listedOrigin).toMatchObject({ status: 204, allowedOrigin: 'https://app.example' });
+    expect(observed?.unlistedOrigin).toMatchObject({ status: 403 });
+    expect(observed?.unlistedOrigin.allowedOrigin).toBeUndefined();
+    expect(observed?.accounts).toEqual([]);
+    expect(observed?.token).toEqual({ label: 'accounts', serial: '0123' });
+    expect(observed?.limits.burst).toBe(400);
+    expect(listening?.map(({ port }) => port)).toContain(gateway.ports.ops);
   });
 
   /** Probes the running gateway with a modified configuration and `admin_nodeInfo` response. */
-  const tried = (nodeInfo: () => unknown, change: object = {}) => {
+  const probeWith = (nodeInfo: () => unknown, change: object = {}) => {
     const config = { ...testConfig(pki, { upstream: { http: chain.url } }), ...change };
     const call = async (method: string) => (method === 'admin_nodeInfo' ? nodeInfo() : []);
-    const parts = { port: () => door.ports.door, tls: () => readTlsFiles(pki.tls) };
-    return tryDoor({ ...parts, config, chain: { call } as never });
+    const parts = { port: () => gateway.ports.door, tls: () => readTlsFiles(pki.tls) };
+    return probeGateway({ ...parts, config, chain: { call } as never });
   };
 
   it('reports the database kind, retired accounts and both tokens', async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
-    const { body } = await post(door.ports.ops, pki, undefined, { method: 'GET', path: '/status', client });
+    const { body } = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/status', client });
     expect(body.signer).toMatchObject({ database: { kind: 'embedded' }, retired: [OLD] });
     expect(body.signer.accounts).toHaveLength(1);
     const token = (tokenLabel: string) => ({ hsm: { tokenLabel, tokenSerial: '1' } });
     const signer = { ...token('accounts'), service: token('service') };
-    expect(await tried(() => undefined, { signer })).toMatchObject({
+    expect(await probeWith(() => undefined, { signer })).toMatchObject({
       token: { label: 'accounts', serial: '1' },
       serviceToken: { label: 'service', serial: '1' },
     });
   });
 
   it("reports geth's chain configuration, and omits it if geth does not respond", async () => {
-    const told = async (...of: Parameters<typeof tried>) => (await tried(...of)).chainConfiguration;
+    const chainConfigurationWith = async (...of: Parameters<typeof probeWith>) =>
+      (await probeWith(...of)).chainConfiguration;
     const settings = { config: { chainId: 83210, qbft: { blockperiodseconds: 2 } } };
-    expect(await told(() => ({ protocols: { eth: settings, istanbul: settings, snap: {} } }))).toEqual(settings.config);
-    expect(await told(() => ({ protocols: { eth: settings } }))).toEqual(settings.config);
-    expect(await told(() => ({ protocols: { eth: settings } }), { upstream: null }), 'of another node').toBeUndefined();
-    expect(await told(() => ({ enode: 'enode://' }))).toBeUndefined();
-    expect(await told(() => Promise.reject(new Error('starting')))).toBeUndefined();
+    expect(
+      await chainConfigurationWith(() => ({ protocols: { eth: settings, istanbul: settings, snap: {} } })),
+    ).toEqual(settings.config);
+    expect(await chainConfigurationWith(() => ({ protocols: { eth: settings } }))).toEqual(settings.config);
+    expect(
+      await chainConfigurationWith(() => ({ protocols: { eth: settings } }), { upstream: null }),
+      'of another node',
+    ).toBeUndefined();
+    expect(await chainConfigurationWith(() => ({ enode: 'enode://' }))).toBeUndefined();
+    expect(await chainConfigurationWith(() => Promise.reject(new Error('starting')))).toBeUndefined();
   });
 
   it('reports that a burst is rate-limited while another client is served', async () => {
@@ -177,16 +183,16 @@ describe('gateway evidence', () => {
   });
 
   it('allows only the operator to use /reach', async () => {
-    const ask = async (authority: 'operator' | 'organization', uri: string) => {
-      const client = await pki.issue(pki[authority], uri);
-      const body = { targets: [{ address: '127.0.0.1', port: door.ports.door }] };
-      return post(door.ports.ops, pki, JSON.stringify(body), { method: 'POST', path: '/reach', client });
+    const requestReach = async (ca: 'operator' | 'organization', uri: string) => {
+      const client = await pki.issue(pki[ca], uri);
+      const body = { targets: [{ address: '127.0.0.1', port: gateway.ports.door }] };
+      return post(gateway.ports.ops, pki, JSON.stringify(body), { method: 'POST', path: '/reach', client });
     };
-    expect((await ask('operator', OPERATOR_URI)).body).toEqual([
-      { address: '127.0.0.1', port: door.ports.door, outcome: 'open' },
+    expect((await requestReach('operator', OPERATOR_URI)).body).toEqual([
+      { address: '127.0.0.1', port: gateway.ports.door, outcome: 'open' },
     ]);
-    expect((await ask('organization', nodeUri('monitoring'))).status).toBe(403);
-    expect((await ask('organization', nodeUri('node'))).status).toBe(403);
+    expect((await requestReach('organization', nodeUri('monitoring'))).status).toBe(403);
+    expect((await requestReach('organization', nodeUri('node'))).status).toBe(403);
   });
 });
 
@@ -312,10 +318,10 @@ describe('misconfigured listeners', () => {
     }
     const port = (server: Server) => (server.address() as { port: number }).port;
     try {
-      expect(await tryListener({ name: 'x', port: port(plain), mutual: true }, files)).toMatchObject({
+      expect(await probeListener({ name: 'x', port: port(plain), mutual: true }, files)).toMatchObject({
         plaintext: 'answered',
       });
-      expect(await tryListener({ name: 'x', port: port(lax), mutual: true }, files)).toMatchObject({
+      expect(await probeListener({ name: 'x', port: port(lax), mutual: true }, files)).toMatchObject({
         plaintext: 'refused',
         withoutCertificate: { outcome: 'accepted' },
       });

@@ -1,10 +1,10 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { Agent, request } from 'node:https';
-import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type {
   BurstEvidence,
   CallEvidence,
-  DoorEvidence,
+  GatewayEvidence,
   TokenEvidence,
 } from '@quorum-operator/common/contracts/evidence.ts';
 import { SignJWT } from 'jose';
@@ -13,10 +13,10 @@ import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
 
 /** This pod's gateway, which is probed through its listener like any client would. */
-export interface DoorToTry {
-  readonly config: Pick<DoorConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
+export interface GatewayTarget {
+  readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
   /** Returns the current issuers, if they can differ from those in the configuration. */
-  readonly issuers?: () => DoorConfig['issuers'];
+  readonly issuers?: () => GatewayConfig['issuers'];
   /** Returns the port of the users' listener. */
   readonly port: () => number;
   readonly tls: () => OwnTls;
@@ -45,7 +45,7 @@ const CALLER = '127.0.0.1';
 const OTHERS = '127.0.3.1';
 
 /** Sends requests that the gateway must refuse, and records its responses. */
-export async function tryDoor({ config, issuers, port, tls, chain }: DoorToTry): Promise<DoorEvidence> {
+export async function probeGateway({ config, issuers, port, tls, chain }: GatewayTarget): Promise<GatewayEvidence> {
   const call = caller(port(), tls);
   const [origin] = config.cors.origins;
   const { hsm, service } = config.signer ?? {};
@@ -95,7 +95,7 @@ function configurationOf(nodeInfo: unknown): object | undefined {
 }
 
 /** Exceeds the rate limit for unauthenticated clients, while a second client sends one request. */
-export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<BurstEvidence> {
+export async function probeBurst({ port, tls }: GatewayTarget, atOnce = 90): Promise<BurstEvidence> {
   // Use a new address each time, because bans last minutes. Use few connections, so that the request limit is hit and
   // not the handshake limit.
   const agent = new Agent({ keepAlive: true, maxSockets: 6 });
@@ -106,7 +106,7 @@ export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<B
   const answers: CallEvidence[] = [];
   const refusals = () => answers.filter(({ status }) => status === 429 || status === 0).length;
   // On a busy host the calls are slow enough for the allowance to refill, so send further waves.
-  for (let wave = 0; wave < MOST_WAVES && refusals() === 0; wave += 1) {
+  for (let wave = 0; wave < MAX_WAVES && refusals() === 0; wave += 1) {
     const calls = Array.from({ length: atOnce }, () => burst('burst', { method: 'eth_blockNumber' }));
     answers.push(...(await Promise.all(calls)));
   }
@@ -122,7 +122,7 @@ export async function tryBurst({ port, tls }: DoorToTry, atOnce = 90): Promise<B
 }
 let burstNumber = 0;
 /** Maximum waves of concurrent calls per burst. */
-const MOST_WAVES = 5;
+const MAX_WAVES = 5;
 
 interface Call {
   readonly method?: string;
@@ -204,7 +204,7 @@ function errorCode(text: string): number | undefined {
 }
 
 /** Creates a JWT with valid claims, signed by a throwaway key. */
-function foreignJwt(issuers: DoorConfig['issuers']): Promise<string> {
+function foreignJwt(issuers: GatewayConfig['issuers']): Promise<string> {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const kid = issuers[0]?.jwks.keys.find((key) => key.kid !== undefined)?.kid;
   return new SignJWT({ scope: 'rpc://*_*' })

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { TestPki } from '../../../test/gateway/door-fixture.ts';
-import { tryListener } from './handshake.ts';
+import { probeListener } from './handshake.ts';
 
 let pki: TestPki;
 let server: Server;
@@ -30,7 +30,7 @@ async function tried(trusted: string): Promise<ListenerEvidence> {
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  return tryListener({ name: 'Q2T', port, mutual: true, foreign: true }, own);
+  return probeListener({ name: 'Q2T', port, mutual: true, foreign: true }, own);
 }
 
 test("reports a refusal and the server's certificate for a port that trusts another CA", async () => {

@@ -13,7 +13,7 @@ const TIMEOUT_MS = 4_000;
 const REQUEST = 'GET / HTTP/1.1\r\nhost: checklist\r\nconnection: close\r\n\r\n';
 
 /** A TLS port of the pod to probe. */
-export interface ListenerToTry {
+export interface ListenerTarget {
   readonly name: string;
   readonly port: number;
   readonly mutual: boolean;
@@ -31,8 +31,8 @@ export interface OwnTls {
 }
 
 /** Probes one port with and without a client certificate, with an old TLS version, and without TLS. */
-export async function tryListener(
-  { name, port, mutual, foreign = false, host = '127.0.0.1' }: ListenerToTry,
+export async function probeListener(
+  { name, port, mutual, foreign = false, host = '127.0.0.1' }: ListenerTarget,
   own: OwnTls,
 ): Promise<ListenerEvidence> {
   const to = { host, port };
@@ -62,7 +62,7 @@ export async function tryListener(
   };
 }
 
-export async function tryUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'>): Promise<UnixSocketEvidence> {
+export async function probeUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'>): Promise<UnixSocketEvidence> {
   return { ...socket, answers: await answersPlaintext({ path: socket.path }) };
 }
 
@@ -92,10 +92,10 @@ export function handshake(
       connected = true;
     });
     socket.once('secureConnect', () => {
-      server = shownBy(socket, organizationCa);
+      server = serverEvidence(socket, organizationCa);
       socket.write(REQUEST);
     });
-    socket.once('data', () => end({ outcome: 'accepted', ...(server ?? shownBy(socket, organizationCa)) }));
+    socket.once('data', () => end({ outcome: 'accepted', ...(server ?? serverEvidence(socket, organizationCa)) }));
     // A timeout does not prove a refusal.
     socket.once('timeout', () => end({ outcome: 'unreachable', error: 'timed out without a response' }));
     const failed = (error: string) =>
@@ -109,13 +109,11 @@ export function handshake(
   });
 }
 
-function shownBy(socket: TLSSocket, organizationCa: string): ServerEvidence {
+function serverEvidence(socket: TLSSocket, organizationCa: string): ServerEvidence {
   const certificate = socket.getPeerX509Certificate();
   const trusted =
     certificate !== undefined &&
-    parseBundle(organizationCa).some(
-      (authority) => certificate.checkIssued(authority) && certificate.verify(authority.publicKey),
-    );
+    parseBundle(organizationCa).some((ca) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey));
   return {
     protocol: socket.getProtocol() ?? 'unknown',
     notAfter: certificate === undefined ? new Date(0).toISOString() : new Date(certificate.validTo).toISOString(),

@@ -1,13 +1,13 @@
 /** Interval between runs after a good result. */
 const EVERY_MS = 300_000;
 /** Shorter interval after a bad result, which may stem from a component that was still starting. */
-const AGAIN_MS = 25_000;
+const RETRY_MS = 25_000;
 
 /**
  * Runs a probe in the background every few minutes, for probes that are expensive or noisy on another server. Callers
  * get the previous result and never wait.
  */
-export class NowAndThen<T> {
+export class BackgroundProbe<T> {
   readonly #work: () => Promise<T>;
   readonly #isGood: (found: T) => boolean;
   #found: T | undefined;
@@ -22,7 +22,7 @@ export class NowAndThen<T> {
   /** Returns the last result, which carries its own timestamp, and starts a run if one is due. */
   latest(): T | undefined {
     const good = this.#found !== undefined && this.#isGood(this.#found);
-    const due = performance.now() - this.#endedAt > (good ? EVERY_MS : AGAIN_MS);
+    const due = performance.now() - this.#endedAt > (good ? EVERY_MS : RETRY_MS);
     if (due && !this.#running) void this.#try();
     return this.#found;
   }

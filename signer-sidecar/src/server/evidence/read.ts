@@ -6,13 +6,13 @@ import type {
   OtherProcess,
   OwnEvidence,
   ProcessEvidence,
-  ProcessToProve,
+  ProcessSelector,
 } from '@quorum-operator/common/contracts/evidence.ts';
 import { parseCommandLine, parseCoreLimit, parseReadOnlyRoot, parseStatus } from './parse.ts';
 
 /** PID of the `pause` process in a pod with a shared process namespace. */
 const PAUSE = 1;
-const MOST_OTHERS = 20;
+const MAX_OTHERS = 20;
 
 export interface EvidenceSources {
   /** Path of `/proc`. Tests override it. */
@@ -28,7 +28,7 @@ const system: EvidenceSources = { proc: '/proc', root: '/', now: () => new Date(
  * Reads evidence about this container and the pod's other processes from /proc, without privileges or exec. The pod
  * must share its process namespace. A container without a matching process is listed as missing.
  */
-export function readEvidence(wanted: readonly ProcessToProve[], sources: EvidenceSources = system): Evidence {
+export function readEvidence(wanted: readonly ProcessSelector[], sources: EvidenceSources = system): Evidence {
   const pids = readdirSync(sources.proc).filter((name) => /^\d+$/.test(name));
   const processes: ProcessEvidence[] = [];
   const others: OtherProcess[] = [];
@@ -50,7 +50,7 @@ export function readEvidence(wanted: readonly ProcessToProve[], sources: Evidenc
     missing: wanted
       .map((each) => each.container)
       .filter((container) => !processes.some((process) => process.container === container)),
-    others: others.slice(0, MOST_OTHERS),
+    others: others.slice(0, MAX_OTHERS),
   };
 }
 
@@ -64,7 +64,7 @@ function readOther(proc: string, pid: number): OtherProcess[] {
 }
 
 /** Reads the UID from `status`, because `/proc/<pid>` is owned by root for non-dumpable processes. */
-function belongs(folder: string, wanted: ProcessToProve): boolean {
+function belongs(folder: string, wanted: ProcessSelector): boolean {
   const status = read(join(folder, 'status'));
   if (status === undefined) return false;
   const uid = /^Uid:\s+(\d+)/m.exec(status)?.[1];

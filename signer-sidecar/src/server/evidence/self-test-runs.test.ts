@@ -28,13 +28,13 @@ it('starts a new run despite a hanging one, and discards the late result', async
 });
 
 it('reruns failed self-tests after 25 seconds', async () => {
-  let made = 0;
+  let fullRuns = 0;
   let now = 0;
   const runs = new SelfTestRuns(
     async (all) => {
       if (!all) return { time: 'quick', funds: { ok: true, shown: '' } };
-      made += 1;
-      return { time: String(made), funds: { ok: made > 1, shown: '' } };
+      fullRuns += 1;
+      return { time: String(fullRuns), funds: { ok: fullRuns > 1, shown: '' } };
     },
     () => now,
   );
@@ -45,7 +45,7 @@ it('reruns failed self-tests after 25 seconds', async () => {
   await vi.waitFor(() => expect(runs.latest()?.time).toBe('2'));
   now += 26_000;
   runs.latest();
-  expect(made).toBe(2);
+  expect(fullRuns).toBe(2);
 });
 
 it('reruns the quick self-tests between full runs', async () => {

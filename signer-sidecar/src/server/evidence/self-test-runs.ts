@@ -5,7 +5,7 @@ const EVERY_MS = 300_000;
 /** Interval between quick runs, which cost a few queries and detect changes in the database or the node. */
 const QUICK_MS = 15_000;
 /** Shorter interval after a failure, which may stem from a component that was still starting. */
-const AGAIN_MS = 25_000;
+const RETRY_MS = 25_000;
 
 /** Runs all self-tests every few minutes and the quick ones more often, in the background. */
 export class SelfTestRuns {
@@ -15,7 +15,7 @@ export class SelfTestRuns {
   #endedAt = Number.NEGATIVE_INFINITY;
   #quickAt = Number.NEGATIVE_INFINITY;
   /** Start time of the current run. */
-  #begun: number | undefined;
+  #startedAt: number | undefined;
 
   /** @param run runs all self-tests, or only the quick ones */
   constructor(run: (all: boolean) => Promise<SelfTests>, now: () => number = () => performance.now()) {
@@ -29,17 +29,17 @@ export class SelfTestRuns {
     const { time: _, ...each } = this.#tests ?? { time: '' };
     const good = this.#tests !== undefined && Object.values(each).every((one) => one.ok);
     // A run that hangs on the database or the HSM must not block later runs.
-    const free = this.#begun === undefined || now - this.#begun > EVERY_MS;
-    if (free && now - this.#endedAt > (good ? EVERY_MS : AGAIN_MS)) this.#start(now, true);
+    const free = this.#startedAt === undefined || now - this.#startedAt > EVERY_MS;
+    if (free && now - this.#endedAt > (good ? EVERY_MS : RETRY_MS)) this.#start(now, true);
     else if (free && good && now - Math.max(this.#endedAt, this.#quickAt) > QUICK_MS) this.#start(now, false);
     return this.#tests;
   }
 
-  #start(begun: number, all: boolean): void {
-    this.#begun = begun;
+  #start(startedAt: number, all: boolean): void {
+    this.#startedAt = startedAt;
     const end = (found: SelfTests | undefined) => {
-      if (this.#begun !== begun) return;
-      this.#begun = undefined;
+      if (this.#startedAt !== startedAt) return;
+      this.#startedAt = undefined;
       if (all) this.#endedAt = this.#now();
       else this.#quickAt = this.#now();
       // A quick run keeps the timestamp of the last full run.

@@ -49,8 +49,8 @@ const AUDIT = `SELECT a.line FROM audit_heads h CROSS JOIN LATERAL (
    WHERE h.writer = $2 OR starts_with(h.writer, $2 || '/')`;
 
 /** Limits for searching the gateway's temporary directory, which holds only a few files. */
-const MOST_FILES = 100;
-const MOST_BYTES = 1_048_576;
+const MAX_FILES = 100;
+const MAX_FILE_BYTES = 1_048_576;
 
 /** Half the order of secp256k1. The chain rejects larger s values (EIP-2). */
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
@@ -73,20 +73,20 @@ export interface SelfTestParts {
 export async function runSelfTests(parts: SelfTestParts, all = true): Promise<SelfTests> {
   if (!all) {
     const [passwords, funds] = await Promise.all([
-      tested(() => nothingHoldsPasswords(parts)),
-      tested(() => fundsAreChecked(parts)),
+      runSelfTest(() => nothingHoldsPasswords(parts)),
+      runSelfTest(() => fundsAreChecked(parts)),
     ]);
     return { time: new Date().toISOString(), passwords, funds };
   }
   const [{ passwords, userSecrets }, funds, lowS] = await Promise.all([
     sealing(parts),
-    tested(() => fundsAreChecked(parts)),
-    parts.key && tested(() => signaturesAreLow(parts.key!, parts)),
+    runSelfTest(() => fundsAreChecked(parts)),
+    parts.key && runSelfTest(() => signaturesAreLow(parts.key!, parts)),
   ]);
   return { time: new Date().toISOString(), passwords, userSecrets, funds, ...(lowS === undefined ? {} : { lowS }) };
 }
 
-async function tested(test: () => Promise<SelfTest>): Promise<SelfTest> {
+async function runSelfTest(test: () => Promise<SelfTest>): Promise<SelfTest> {
   try {
     return await test();
   } catch (error) {
@@ -113,14 +113,14 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
     archiveKey: randomBytes(32),
   };
   const sealed = sealCredential(key, bound, credential);
-  const passwords = await tested(async () => {
+  const passwords = await runSelfTest(async () => {
     const stored = Buffer.concat([Buffer.from(sealed), Buffer.from(sealed, 'base64'), Buffer.from(salt)]);
     const inSealed = [password, pin].some((secret) => stored.includes(secret));
     if (inSealed) return { ok: false, shown: 'an encrypted test credential contains its password or PIN in plaintext' };
     const { ok, shown } = await nothingHoldsPasswords(parts);
     return { ok, shown: `an encrypted test credential contains neither password nor PIN in plaintext; ${shown}` };
   });
-  const userSecrets = await tested(async () => {
+  const userSecrets = await runSelfTest(async () => {
     const opened = openCredential(key, bound, sealed).pin.toString() === pin;
     const wrong = await derive(`${password}.`);
     const refused = throwsTampered(() => openCredential(wrong, bound, sealed));
@@ -136,7 +136,7 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
 
 /** Searches the database, log and files for the canary password that the evidence probes send. */
 async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
-  const rows = await textsWith(queries, CANARY, audit.node);
+  const rows = await rowsWith(queries, CANARY, audit.node);
   const lines = written?.log.leaks ?? 0;
   const files = written === undefined ? 0 : await filesWith(written.folder, CANARY);
   const shown = `occurrences of the test password: ${rows} in database rows, ${lines} in log lines, ${files} in files`;
@@ -146,12 +146,12 @@ async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts)
 /** Counts the files that contain `text`. The root file system is read-only, so the gateway can write only here. */
 async function filesWith(folder: string, text: string): Promise<number> {
   const entries = await readdir(folder, { withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile()).slice(0, MOST_FILES);
+  const files = entries.filter((entry) => entry.isFile()).slice(0, MAX_FILES);
   const found = await Promise.all(
     files.map(async ({ name }) => {
       const path = join(folder, name);
       try {
-        return (await stat(path)).size <= MOST_BYTES && (await readFile(path)).includes(text);
+        return (await stat(path)).size <= MAX_FILE_BYTES && (await readFile(path)).includes(text);
       } catch {
         // The file was deleted, or belongs to another user.
         return false;
@@ -165,7 +165,7 @@ async function filesWith(folder: string, text: string): Promise<number> {
  * Counts the database rows that contain `text`.
  * @param node only this gateway's audit chains are searched; other gateways search their own
  */
-async function textsWith(queries: Queries, text: string, node: string): Promise<number> {
+async function rowsWith(queries: Queries, text: string, node: string): Promise<number> {
   const count = async (lines: string, ...more: string[]) => {
     const [row] = await queries.query<{ count: string }>(
       `SELECT count(*)::text AS count FROM (${lines}) AS every WHERE position($1 in line) > 0`,

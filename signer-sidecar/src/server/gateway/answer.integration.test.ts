@@ -18,10 +18,10 @@ test('closes the connection without an HTTP error after a TLS handshake timeout'
   try {
     await once(server, 'tlsClientError');
     const client = connectTls({ socket, ca: pki.organization.certificatePem, servername: 'localhost' });
-    let heard = '';
-    client.on('data', (text) => (heard += text)).on('error', () => undefined);
+    let received = '';
+    client.on('data', (text) => (received += text)).on('error', () => undefined);
     await new Promise((resolve) => client.once('close', resolve));
-    expect(heard).toBe('');
+    expect(received).toBe('');
   } finally {
     socket.destroy();
     server.close();
@@ -35,12 +35,12 @@ test('destroys the socket of a refused client that keeps its end open', async ()
   const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', allowHalfOpen: true });
   try {
     const [accepted] = (await once(server, 'connection')) as [Socket];
-    let heard = '';
-    client.on('data', (text) => (heard += text)).on('error', () => undefined);
+    let received = '';
+    client.on('data', (text) => (received += text)).on('error', () => undefined);
     const closed = once(accepted, 'close', { signal: AbortSignal.timeout(10_000) });
     refuseUpgrade(accepted, draining());
     await closed;
-    expect(heard).toMatch(/^HTTP\/1\.1 503 /);
+    expect(received).toMatch(/^HTTP\/1\.1 503 /);
   } finally {
     client.destroy();
     server.close();

@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream';
 import { malformedHttp, type RpcError } from '../../base/errors.ts';
 import { exactIds, failure, type ParsedBody } from '../../base/jsonrpc.ts';
 import { type Dialect, inDialect } from './dialect.ts';
-import type { Answer } from './dispatch.ts';
-import { lengthOf, partsOf, type Reader, type UnreadAnswers } from './unread.ts';
+import type { HttpResponse } from './dispatch.ts';
+import { lengthOf, partsOf, type Reader, type UnreadResponses } from './unread.ts';
 
 function headersOf(error: RpcError | undefined): Record<string, string> {
   if (error === undefined) return {};
@@ -24,8 +24,8 @@ function headersOf(error: RpcError | undefined): Record<string, string> {
  */
 export function write(
   response: ServerResponse,
-  { status, body, error, headers }: Answer,
-  charged?: { unread: UnreadAnswers; reader: Reader },
+  { status, body, error, headers }: HttpResponse,
+  charged?: { unread: UnreadResponses; reader: Reader },
 ): void {
   const parts = partsOf(body);
   response.writeHead(status, {

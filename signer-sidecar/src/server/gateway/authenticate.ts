@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import { type CertificateRole, identifyCertificate, type TrustedAuthorities } from '../../base/certificates.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { type CertificateRole, identifyCertificate, type TrustedCas } from '../../base/certificates.ts';
 import { clientAddress } from '../../base/client-address.ts';
 import { badTicket, missingToken, RpcError, rateLimited } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
@@ -39,10 +39,10 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
 };
 
 /** A rate limiter and the key to charge. */
-type Turn = [limiter: RateLimiter, key: string];
+type Allowance = [limiter: RateLimiter, key: string];
 
 /** The credentials in a request. With neither, the connection's certificate is used. */
-interface Shown {
+interface PresentedCredentials {
   token: string | undefined;
   ticket: string | undefined;
 }
@@ -53,13 +53,13 @@ export class Authenticator {
   readonly #tokens: TokenVerifier;
   readonly #tickets: Tickets | undefined;
   readonly #own: { consortium: string; organization: string };
-  readonly #trusted: () => TrustedAuthorities;
+  readonly #trusted: () => TrustedCas;
   /**
    * Per-address limits for requests with unverified credentials. A valid credential is refunded. Many clients may share
    * an address, so plausible credentials have a second allowance that a plain flood does not use up.
    */
-  readonly #strangers = new RateLimiter({ perSecond: 20, burst: 60 });
-  readonly #likely = new RateLimiter({ perSecond: 20, burst: 60 });
+  readonly #unverified = new RateLimiter({ perSecond: 20, burst: 60 });
+  readonly #plausible = new RateLimiter({ perSecond: 20, burst: 60 });
   /**
    * Per-user allowance for previously verified users, whose names a flood would have to know. Small, as they add up.
    */
@@ -70,8 +70,8 @@ export class Authenticator {
   constructor(
     tokens: TokenVerifier,
     tickets: Tickets | undefined,
-    node: DoorConfig['node'],
-    trusted: () => TrustedAuthorities,
+    node: GatewayConfig['node'],
+    trusted: () => TrustedCas,
   ) {
     this.#tokens = tokens;
     this.#tickets = tickets;
@@ -82,26 +82,26 @@ export class Authenticator {
   /** @throws RpcError 401 or 429 */
   async identify(request: IncomingMessage): Promise<Identity> {
     const token = bearer(request.headers.authorization) ?? bearerOfProtocol(request);
-    const shown: Shown = { token, ticket: token === undefined ? ticketOf(request) : undefined };
-    const known = this.#known(request, shown);
+    const presented: PresentedCredentials = { token, ticket: token === undefined ? ticketOf(request) : undefined };
+    const known = this.#known(request, presented);
     const address = clientAddress(request.socket);
     if (known !== undefined) {
-      this.bans.good(address);
+      this.bans.authenticated(address);
       return known;
     }
-    const [limiter, key] = this.#takeTurn(request, shown, address);
-    const identity = await this.#verified(request, shown);
+    const [limiter, key] = this.#takeAllowance(request, presented, address);
+    const identity = await this.#verified(request, presented);
     limiter.refund(key);
-    this.bans.good(address);
+    this.bans.authenticated(address);
     return identity;
   }
 
-  #known(request: IncomingMessage, { token, ticket }: Shown): Identity | undefined {
+  #known(request: IncomingMessage, { token, ticket }: PresentedCredentials): Identity | undefined {
     if (token !== undefined) return this.#tokens.cached(token);
     return ticket === undefined ? this.#knownCertificate(request) : undefined;
   }
 
-  async #verified(request: IncomingMessage, { token, ticket }: Shown): Promise<Identity> {
+  async #verified(request: IncomingMessage, { token, ticket }: PresentedCredentials): Promise<Identity> {
     if (token !== undefined) return this.#tokens.verify(token);
     if (ticket === undefined) return this.#certificate(request);
     if (this.#tickets !== undefined) return this.#tickets.identify(ticket);
@@ -112,23 +112,28 @@ export class Authenticator {
   }
 
   /** @throws RpcError 429 */
-  #takeTurn(request: IncomingMessage, shown: Shown, address: string): Turn {
+  #takeAllowance(request: IncomingMessage, presented: PresentedCredentials, address: string): Allowance {
     let wait = 0;
-    for (const turn of this.#turns(request, shown, addressKey(address))) {
-      const [limiter, key] = turn;
+    for (const allowance of this.#allowances(request, presented, addressKey(address))) {
+      const [limiter, key] = allowance;
       wait = limiter.take(key);
-      if (wait === 0) return turn;
+      if (wait === 0) return allowance;
     }
     this.bans.refused(address);
     throw rateLimited(wait, 'address');
   }
 
   /** Yields the allowances to try, in order. Lazy, because the later ones require decoding the token. */
-  *#turns(request: IncomingMessage, { token, ticket }: Shown, address: string): Generator<Turn> {
-    yield [this.#strangers, address];
+  *#allowances(
+    request: IncomingMessage,
+    { token, ticket }: PresentedCredentials,
+    address: string,
+  ): Generator<Allowance> {
+    yield [this.#unverified, address];
     const claim = token === undefined ? undefined : this.#tokens.claim(token);
-    const mayBeGood = token === undefined ? ticket !== undefined || showsCertificate(request) : claim !== undefined;
-    if (mayBeGood) yield [this.#likely, address];
+    const mayBeGood =
+      token === undefined ? ticket !== undefined || hasVerifiedCertificate(request) : claim !== undefined;
+    if (mayBeGood) yield [this.#plausible, address];
     if (claim?.isKnown) yield [this.#returning, claim.user];
   }
 
@@ -156,7 +161,7 @@ export class Authenticator {
 }
 
 /** Whether TLS verified a client certificate. `authorized` alone is also true for a resumed session without one. */
-function showsCertificate(request: IncomingMessage): boolean {
+function hasVerifiedCertificate(request: IncomingMessage): boolean {
   const socket = request.socket as TLSSocket;
   return socket.authorized && socket.getPeerX509Certificate() !== undefined;
 }

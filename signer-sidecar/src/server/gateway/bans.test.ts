@@ -46,7 +46,7 @@ describe('address bans', () => {
       list.refused('192.0.2.1');
     }
     expect(list.isBanned('192.0.2.1')).toBe(false);
-    list.good('192.0.2.1');
+    list.authenticated('192.0.2.1');
     refuse(list, '192.0.2.1', 50);
     expect(list.isBanned('192.0.2.1')).toBe(false);
     now += 10_001;
@@ -59,7 +59,7 @@ describe('address bans', () => {
     const list = bans();
     refuse(list, '192.0.2.1', 3);
     expect(list.isBanned('192.0.2.1')).toBe(true);
-    list.good('192.0.2.1');
+    list.authenticated('192.0.2.1');
     expect(list.isBanned('192.0.2.1')).toBe(false);
   });
 
@@ -85,7 +85,7 @@ describe('address bans', () => {
   test('spares an address for days after a successful login', () => {
     now = 0;
     const list = new Bans({}, () => now);
-    list.good('192.0.2.1');
+    list.authenticated('192.0.2.1');
     now += 3 * 86_400_000;
     refuse(list, '192.0.2.1', 100);
     refuse(list, '192.0.2.2', 100);

@@ -35,9 +35,9 @@ const defaults: BanOptions = {
  * costs a handshake and one request. A running flood takes nearly all of them, but a client that arrives after the
  * flood need not wait for the ban to expire.
  */
-const LOOKS = { ofOneAddress: 0.5, ofAll: 2 };
+const ADMITTED_PER_SECOND = { perAddress: 0.5, total: 2 };
 
-interface Seen {
+interface AddressState {
   refusals: number;
   since: number;
   goodAt: number;
@@ -49,58 +49,58 @@ export class Bans {
   readonly #options: BanOptions;
   readonly #now: () => number;
   /** In insertion order. The oldest entry is evicted first. */
-  readonly #seen = new Map<string, Seen>();
-  readonly #looks: RateLimiter;
-  readonly #allLooks: RateLimiter;
+  readonly #addresses = new Map<string, AddressState>();
+  readonly #admittedPerAddress: RateLimiter;
+  readonly #admittedTotal: RateLimiter;
 
   /** @param now monotonic clock in milliseconds */
   constructor(options: Partial<BanOptions> = {}, now: () => number = () => performance.now()) {
     this.#options = { ...defaults, ...options };
     this.#now = now;
-    this.#looks = new RateLimiter({ perSecond: LOOKS.ofOneAddress, burst: 1, now });
-    this.#allLooks = new RateLimiter({ perSecond: LOOKS.ofAll, burst: 1, now });
+    this.#admittedPerAddress = new RateLimiter({ perSecond: ADMITTED_PER_SECOND.perAddress, burst: 1, now });
+    this.#admittedTotal = new RateLimiter({ perSecond: ADMITTED_PER_SECOND.total, burst: 1, now });
   }
 
   /** Records a successful authentication from this address, and lifts any ban. */
-  good(address: string): void {
-    const seen = this.#of(address);
-    seen.goodAt = this.#now();
-    if (seen.bannedUntil > seen.goodAt) seen.bannedUntil = seen.goodAt;
+  authenticated(address: string): void {
+    const state = this.#stateOf(address);
+    state.goodAt = this.#now();
+    if (state.bannedUntil > state.goodAt) state.bannedUntil = state.goodAt;
   }
 
   /** Records a request from this address that was refused by a rate limit. */
   refused(address: string): void {
     const { refusals, windowMs, spareMs } = this.#options;
     const now = this.#now();
-    const seen = this.#of(address);
-    if (now - seen.since > windowMs) {
-      seen.since = now;
-      seen.refusals = 0;
+    const state = this.#stateOf(address);
+    if (now - state.since > windowMs) {
+      state.since = now;
+      state.refusals = 0;
     }
-    seen.refusals += 1;
-    if (seen.refusals >= refusals && now - seen.goodAt > spareMs) this.#ban(seen, now);
+    state.refusals += 1;
+    if (state.refusals >= refusals && now - state.goodAt > spareMs) this.#ban(state, now);
   }
 
-  #ban(seen: Seen, now: number): void {
+  #ban(state: AddressState, now: number): void {
     const { banMs, maxBanMs } = this.#options;
-    if (seen.bannedUntil > now) return; // Refusals on existing connections do not extend a ban.
-    if (now - seen.bannedUntil > maxBanMs) seen.bans = 0;
-    seen.bannedUntil = now + Math.min(banMs * 2 ** seen.bans, maxBanMs);
-    seen.bans += 1;
+    if (state.bannedUntil > now) return; // Refusals on existing connections do not extend a ban.
+    if (now - state.bannedUntil > maxBanMs) state.bans = 0;
+    state.bannedUntil = now + Math.min(banMs * 2 ** state.bans, maxBanMs);
+    state.bans += 1;
   }
 
   isBanned(address: string): boolean {
-    const seen = this.#seen.get(addressKey(address));
-    return seen !== undefined && seen.bannedUntil > this.#now();
+    const state = this.#addresses.get(addressKey(address));
+    return state !== undefined && state.bannedUntil > this.#now();
   }
 
   /** Whether to drop a new connection from this address. */
   drops(address: string): boolean {
     if (!this.isBanned(address)) return false;
     const key = addressKey(address);
-    if (this.#looks.take(key) > 0) return true;
-    if (this.#allLooks.take('') === 0) return false;
-    this.#looks.refund(key);
+    if (this.#admittedPerAddress.take(key) > 0) return true;
+    if (this.#admittedTotal.take('') === 0) return false;
+    this.#admittedPerAddress.refund(key);
     return true;
   }
 
@@ -108,22 +108,22 @@ export class Bans {
   count(): number {
     const now = this.#now();
     let count = 0;
-    for (const { bannedUntil } of this.#seen.values()) if (bannedUntil > now) count += 1;
+    for (const { bannedUntil } of this.#addresses.values()) if (bannedUntil > now) count += 1;
     return count;
   }
 
-  #of(address: string): Seen {
+  #stateOf(address: string): AddressState {
     const key = addressKey(address);
-    const known = this.#seen.get(key);
+    const known = this.#addresses.get(key);
     if (known !== undefined) return known;
     const never = Number.NEGATIVE_INFINITY;
-    const seen: Seen = { refusals: 0, since: this.#now(), goodAt: never, bannedUntil: never, bans: 0 };
-    this.#seen.set(key, seen);
-    if (this.#seen.size > this.#options.maxAddresses) {
-      const [oldest] = this.#seen.keys();
-      this.#seen.delete(oldest!);
+    const state: AddressState = { refusals: 0, since: this.#now(), goodAt: never, bannedUntil: never, bans: 0 };
+    this.#addresses.set(key, state);
+    if (this.#addresses.size > this.#options.maxAddresses) {
+      const [oldest] = this.#addresses.keys();
+      this.#addresses.delete(oldest!);
     }
-    return seen;
+    return state;
   }
 }
 

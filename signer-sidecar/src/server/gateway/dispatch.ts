@@ -4,11 +4,11 @@
  */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
-import type { AnswerBudget } from '../../adapters/geth/answer-budget.ts';
+import type { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
-import { advised, advisedText } from '../../adapters/geth/node-advice.ts';
+import { textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
-import { type CallPasser, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { type CallForwarder, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
   accessDenied,
@@ -23,7 +23,7 @@ import { jsonParts } from '../../base/json-parts.ts';
 import { exactIds, failure, type ParsedBody, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import {
   isFilterMethod,
-  isReading,
+  isReadOnly,
   type LocalMethod,
   methodKind,
   needsWebSocket,
@@ -60,7 +60,7 @@ export interface RpcCaller extends Omit<Caller, 'rules'> {
 /** JSON text. A large body is split into parts. */
 export type Body = string | Buffer[];
 
-export interface Answer {
+export interface HttpResponse {
   /** HTTP status. Always 200 for a batch. */
   status: number;
   body: Body;
@@ -69,7 +69,7 @@ export interface Answer {
 }
 
 /** A response before serialization. A string body is already JSON text. */
-type Reply = Omit<Answer, 'body'> & { body: string | object };
+type Reply = Omit<HttpResponse, 'body'> & { body: string | object };
 
 /** Responses above this size are serialized in parts. */
 const PARTS_BYTES = 1024 * 1024;
@@ -78,7 +78,7 @@ const PARTS_BYTES = 1024 * 1024;
 const PAYLOAD_METHOD = 'eth_getQuorumPayload';
 
 /** Charges a result that was not charged while it was read. @throws RpcError */
-function kept(result: unknown, budget: AnswerBudget): unknown {
+function chargeResult(result: unknown, budget: ResponseBudget): unknown {
   budget.keep(JSON.stringify(result ?? null).length);
   return result;
 }
@@ -131,7 +131,7 @@ export class Dispatcher {
   }
 
   /** Handles a single call or a batch. Never rejects. */
-  async answer(parsed: ParsedBody, caller: RpcCaller, budget: AnswerBudget): Promise<Answer> {
+  async dispatch(parsed: ParsedBody, caller: RpcCaller, budget: ResponseBudget): Promise<HttpResponse> {
     const { body, ...answer } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
     );
@@ -140,7 +140,7 @@ export class Dispatcher {
     return { ...answer, body: budget.bytes > PARTS_BYTES ? jsonParts(body, exact) : exact(JSON.stringify(body)) };
   }
 
-  async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: AnswerBudget): Promise<Reply> {
+  async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: ResponseBudget): Promise<Reply> {
     const { dialect } = caller;
     try {
       if ('error' in call) throw call.error;
@@ -148,8 +148,8 @@ export class Dispatcher {
         await this.#checkRaw(call, caller);
         const body = await this.#passer(caller).pass(call);
         this.#metrics.call(call.method, 'ok');
-        if (dialect !== 'geth' || !isErrorText(body)) return { status: 200, body: advisedText(call.method, body) };
-        const refusal = advised(call.method, { ...JSON.parse(body), id: call.id });
+        if (dialect !== 'geth' || !isErrorText(body)) return { status: 200, body: textWithAdvice(call.method, body) };
+        const refusal = withAdvice(call.method, { ...JSON.parse(body), id: call.id });
         return { status: 200, body: inDialect(dialect, refusal) };
       }
       const response = await this.#local(call, caller, this.#turnsOf(caller), budget);
@@ -163,7 +163,7 @@ export class Dispatcher {
   }
 
   /** In each step, forwarded calls go to geth in one request, and local calls run concurrently. */
-  async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: AnswerBudget): Promise<Reply> {
+  async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: ResponseBudget): Promise<Reply> {
     const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
     const admitted: Admitted[] = [];
     for (const [index, call] of calls.entries()) {
@@ -199,7 +199,7 @@ export class Dispatcher {
   }
 
   /** Another gateway is served only by this pod's node, which prevents forwarding loops. */
-  #passer({ identity }: RpcCaller): CallPasser {
+  #passer({ identity }: RpcCaller): CallForwarder {
     return identity.isNode ? this.#nodes.ownOnly() : this.#explained;
   }
 
@@ -213,7 +213,7 @@ export class Dispatcher {
     try {
       const responses = await this.#passer(caller).passBatch(passed.map(({ call }) => call));
       for (const [at, { index, call }] of passed.entries()) {
-        answers[index] = advised(call.method, responses[at]!);
+        answers[index] = withAdvice(call.method, responses[at]!);
         this.#metrics.call(call.method, 'ok');
       }
     } catch (error) {
@@ -236,7 +236,7 @@ export class Dispatcher {
     const kind = methodKind(call.method);
     if (kind.kind === 'refused') throw kind.error;
     if (kind.kind === 'trace' && this.#tracing === undefined) throw tracingDisabled();
-    if (identity.kind === 'ticket' && !isReading(call.method)) throw ticketReads(call.method);
+    if (identity.kind === 'ticket' && !isReadOnly(call.method)) throw ticketReads(call.method);
     if (!identity.scopes.allows(call.method)) throw accessDenied(call.method, scopeFor(call.method), identity);
     this.#disabled?.admit(identity, call);
     if (kind.kind !== 'passed') return 'here';
@@ -252,36 +252,39 @@ export class Dispatcher {
     throw refuseOverHttp(call.method);
   }
 
-  async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget: AnswerBudget): Promise<RpcResponse> {
-    if (call.method === PAYLOAD_METHOD) return budget.inTurn(() => this.#payload(call, caller, budget));
+  async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget: ResponseBudget): Promise<RpcResponse> {
+    if (call.method === PAYLOAD_METHOD) return budget.enqueue(() => this.#payload(call, caller, budget));
     const atNode = needsWebSocket(call.method) || (isFilterMethod(call.method) && caller.filters === undefined);
     if (caller.subscriptions !== undefined && atNode) {
       const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
-      const response = advised(call.method, await caller.subscriptions.call(call, toParty));
-      kept(response, budget);
+      const response = withAdvice(call.method, await caller.subscriptions.call(call, toParty));
+      chargeResult(response, budget);
       this.#metrics.call(call.method, 'error' in response ? 'error' : 'ok');
       return response;
     }
     const kind = methodKind(call.method);
     let result: unknown;
     if (kind.kind === 'private') result = await this.#privates.handle(kind.method, call.params, caller.identity);
-    else if (isPrivateEstimate(call)) result = await this.#estimates.answer(call);
+    else if (isPrivateEstimate(call)) result = await this.#estimates.estimate(call);
     else if (kind.kind === 'trace')
       result = await this.#tracing!.trace(call.params, identityKey(caller.identity), budget);
     else if (isFilterMethod(call.method))
       result = await (caller.filters?.handle(call, budget) ?? this.#filters.handle(call, caller.identity, budget));
     else if (kind.kind === 'passed')
-      result = kept(await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity), budget);
-    else result = kept(await this.#sign(call, caller, turns), budget);
+      result = chargeResult(
+        await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity),
+        budget,
+      );
+    else result = chargeResult(await this.#sign(call, caller, turns), budget);
     this.#metrics.call(call.method, 'ok');
     return success(call.id, result);
   }
 
-  async #payload(call: RpcCall, caller: RpcCaller, budget: AnswerBudget): Promise<RpcResponse> {
+  async #payload(call: RpcCall, caller: RpcCaller, budget: ResponseBudget): Promise<RpcResponse> {
     const text = await budget.borrow(() => this.#passer(caller).pass(call));
     budget.keep(text.length);
     this.#metrics.call(call.method, 'ok');
-    return advised(call.method, { ...JSON.parse(text), id: call.id });
+    return withAdvice(call.method, { ...JSON.parse(text), id: call.id });
   }
 
   async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {

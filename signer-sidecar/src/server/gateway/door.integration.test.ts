@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer as createHttp, type Server } from 'node:http';
 import { Agent } from 'node:https';
 import { type TLSSocket, connect as tlsConnect } from 'node:tls';
-import type { DoorConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { Transaction, Wallet } from 'ethers';
 import fc from 'fast-check';
@@ -27,7 +27,7 @@ import {
   until,
 } from '../../../test/gateway/door-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(4711);
@@ -75,13 +75,13 @@ class RecordingNode {
 
 let pki: TestPki;
 let token: TokenMaker;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let node: RecordingNode;
 let good: string;
-let issuers: DoorConfigInput['issuers'];
+let issuers: GatewayConfigInput['issuers'];
 let store: EmbeddedStore;
 
-async function open(changes: Partial<DoorConfigInput> = {}, signing = true): Promise<RunningDoor> {
+async function open(changes: Partial<GatewayConfigInput> = {}, signing = true): Promise<RunningGateway> {
   const origin = `http://127.0.0.1:${(node.server.address() as { port: number }).port}`;
   const { name, address, keyId } = hsm.account;
   const options = { modulePath: 'x', tokenLabel: 'x', tokenSerial: 'x' };
@@ -96,7 +96,7 @@ async function open(changes: Partial<DoorConfigInput> = {}, signing = true): Pro
     ...changes,
   });
   // Disable the gateway's own polling, which would show up in the recorded calls.
-  return startDoor(config, log, { hsm, store, tlsPollMs: 100, lookMs: 3_600_000, ledger: false });
+  return startGateway(config, log, { hsm, store, tlsPollMs: 100, pollMs: 3_600_000, ledger: false });
 }
 
 /** Counts signatures, excluding those of timer-driven audit checkpoints. */
@@ -116,7 +116,7 @@ beforeAll(async () => {
   await once(node.server, 'listening');
   store = new EmbeddedStore('memory://', log);
   await store.whenReady();
-  door = await open();
+  gateway = await open();
   good = await token('alice', 'rpc://eth_* rpc://net_* rpc://admin_* rpc://personal_* rpc://debug_* rpc://istanbul_*');
   await until(
     async () =>
@@ -125,7 +125,7 @@ beforeAll(async () => {
   );
 });
 afterAll(async () => {
-  await door.stop();
+  await gateway.stop();
   node.server.closeAllConnections();
   node.server.close();
   pki.remove();
@@ -134,7 +134,7 @@ beforeEach(() => {
   node.calls.length = 0;
 });
 
-const send = (body: unknown, options: Parameters<typeof post>[3] = {}) => post(door.ports.door, pki, body, options);
+const send = (body: unknown, options: Parameters<typeof post>[3] = {}) => post(gateway.ports.door, pki, body, options);
 
 describe('authentication and authorization', () => {
   test('returns 401 with advice for a request without a token', async () => {
@@ -205,19 +205,19 @@ describe('authentication and authorization', () => {
   });
 
   test('refuses certificates with a wrong role, organization or CA', async () => {
-    const stranger = await TestPki.create();
-    for (const [authority, uri, why] of [
+    const untrustedPki = await TestPki.create();
+    for (const [issuingCa, uri, why] of [
       [pki.organization, OPERATOR_URI, 'role operator'],
       [pki.organization, nodeUri('node', 'bravo'), 'another organization'],
       [pki.operator, nodeUri('node'), 'roles operator'],
-      [stranger.organization, nodeUri('node'), 'trusted CA'],
+      [untrustedPki.organization, nodeUri('node'), 'trusted CA'],
     ] as const) {
-      const reply = await send(rpc('eth_blockNumber'), { client: await pki.issue(authority, uri) });
+      const reply = await send(rpc('eth_blockNumber'), { client: await pki.issue(issuingCa, uri) });
       expect(reply.status).toBe(401);
       expect(reply.body.error.data.reason).toBe('invalid_certificate');
       expect(reply.body.error.message).toContain(why);
     }
-    stranger.remove();
+    untrustedPki.remove();
   });
 });
 
@@ -306,9 +306,9 @@ describe('forwarding', () => {
   test("lists the signer's accounts, and none on a gateway without a signer", async () => {
     expect((await send(rpc('eth_accounts'), { token: good })).body.result).toEqual([hsm.account.address]);
     const plain = await open({}, false);
-    const ask = async (method: string) => (await post(plain.ports.door, pki, rpc(method), { token: good })).body;
-    expect((await ask('eth_accounts')).result).toEqual([]);
-    expect((await ask('eth_sendTransaction')).error).toMatchObject({ code: -32601 });
+    const request = async (method: string) => (await post(plain.ports.door, pki, rpc(method), { token: good })).body;
+    expect((await request('eth_accounts')).result).toEqual([]);
+    expect((await request('eth_sendTransaction')).error).toMatchObject({ code: -32601 });
     await plain.stop();
   });
 });
@@ -347,10 +347,14 @@ describe('limits', () => {
 
   test('frees the request slot when a client disconnects in the middle of its body', async () => {
     const inFlight = async () => {
-      const text = await door.metrics.registry.getSingleMetricAsString('quorum_door_in_flight');
+      const text = await gateway.metrics.registry.getSingleMetricAsString('quorum_door_in_flight');
       return Number(text.split('\n').at(-1)!.split(' ').at(-1));
     };
-    const socket = tlsConnect({ port: door.ports.door, ca: pki.organization.certificatePem, servername: 'localhost' });
+    const socket = tlsConnect({
+      port: gateway.ports.door,
+      ca: pki.organization.certificatePem,
+      servername: 'localhost',
+    });
     await once(socket, 'secureConnect');
     socket.write(`POST / HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${good}\r\ncontent-length: 100\r\n\r\n{`);
     await until(async () => (await inFlight()) === 1);
@@ -387,9 +391,9 @@ describe('limits', () => {
     const body = JSON.stringify(rpc('eth_getLogs', [{}]));
     const head = `POST / HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${mallory}\r\ncontent-length: ${body.length}\r\n\r\n`;
     const unread: TLSSocket[] = [];
-    for (let asked = 0; asked < 4; asked += 1) {
+    for (let sent = 0; sent < 4; sent += 1) {
       const ca = pki.organization.certificatePem;
-      const socket = tlsConnect({ port: door.ports.door, ca, servername: 'localhost' });
+      const socket = tlsConnect({ port: gateway.ports.door, ca, servername: 'localhost' });
       socket.on('error', () => undefined);
       socket.write(head + body);
       unread.push(socket);
@@ -406,7 +410,7 @@ describe('limits', () => {
     const connect = async (bearer: string) => {
       const ca = pki.organization.certificatePem;
       const headers = { authorization: `Bearer ${bearer}` };
-      const socket = new WebSocket(`wss://localhost:${door.ports.door}/`, { ca, headers });
+      const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/`, { ca, headers });
       const refused = new Promise<number>((resolve) => {
         socket.on('unexpected-response', (_, reply) => resolve(reply.destroy().statusCode!));
       });
@@ -434,7 +438,7 @@ describe('limits', () => {
 
   test('rate-limits each user separately, and unauthenticated clients by address', async () => {
     const limited = await open({ limits: { requestsPerSecond: 1, burst: 3, maxBatch: 10 } }, false);
-    const ask = (bearer: string | undefined, count = 1) =>
+    const request = (bearer: string | undefined, count = 1) =>
       post(
         limited.ports.door,
         pki,
@@ -444,9 +448,9 @@ describe('limits', () => {
         },
       );
     const [alice, bob] = await Promise.all([token('alice', 'rpc://eth_*'), token('bob', 'rpc://eth_*')]);
-    expect((await ask(alice, 3)).status).toBe(200);
-    let refused = await ask(alice, 3);
-    while (refused.status !== 429) refused = await ask(alice, 3); // On a busy host, the allowance may refill between requests.
+    expect((await request(alice, 3)).status).toBe(200);
+    let refused = await request(alice, 3);
+    while (refused.status !== 429) refused = await request(alice, 3); // On a busy host, the allowance may refill between requests.
     expect(refused.body.error.code).toBe(-32005);
     expect(Number(refused.headers['retry-after'])).toBeGreaterThan(0);
     const agent = new Agent({ keepAlive: true, maxSockets: 4 });
@@ -455,31 +459,31 @@ describe('limits', () => {
     agent.destroy();
     expect(new Set(statuses)).toEqual(new Set([401, 429]));
     // A new token from the flooded address gets in as the allowance refills.
-    await until(async () => (await ask(bob)).status === 200);
+    await until(async () => (await request(bob)).status === 200);
     await limited.stop();
   });
 
   test('allows only exactly matching CORS origins', async () => {
-    const ask = (origin: string, method = 'POST') =>
+    const request = (origin: string, method = 'POST') =>
       send(rpc('eth_chainId'), { token: good, method, headers: { origin } });
-    const allowed = await ask('https://app.example');
+    const allowed = await request('https://app.example');
     expect(allowed.status).toBe(200);
     expect(allowed.headers['access-control-allow-origin']).toBe('https://app.example');
-    expect((await ask('https://app.example', 'OPTIONS')).status).toBe(204);
+    expect((await request('https://app.example', 'OPTIONS')).status).toBe(204);
     for (const origin of ['https://app.example.evil', 'http://app.example', 'null', '*']) {
-      expect((await ask(origin)).status).toBe(403);
-      expect((await ask(origin, 'OPTIONS')).headers['access-control-allow-origin']).toBeUndefined();
+      expect((await request(origin)).status).toBe(403);
+      expect((await request(origin, 'OPTIONS')).headers['access-control-allow-origin']).toBeUndefined();
     }
   });
 
   test('returns a retryable error and fails readiness while the node is down', async () => {
-    const away = await open({ upstream: { http: 'http://127.0.0.1:9' } }, false);
-    const reply = await post(away.ports.door, pki, rpc('eth_blockNumber'), { token: good });
+    const withoutNode = await open({ upstream: { http: 'http://127.0.0.1:9' } }, false);
+    const reply = await post(withoutNode.ports.door, pki, rpc('eth_blockNumber'), { token: good });
     expect(reply.status).toBe(502);
     expect(reply.body.error).toMatchObject({ code: -32603, data: { reason: 'node_unavailable', retryable: true } });
-    const probe = async (path: string) => (await fetch(`http://127.0.0.1:${away.ports.probes}${path}`)).status;
+    const probe = async (path: string) => (await fetch(`http://127.0.0.1:${withoutNode.ports.probes}${path}`)).status;
     expect([await probe('/livez'), await probe('/readyz'), await probe('/livez/geth')]).toEqual([200, 503, 503]);
-    await away.stop();
+    await withoutNode.stop();
   });
 });
 
@@ -488,7 +492,7 @@ describe('TLS', () => {
     const serial = () =>
       new Promise<string>((resolve, reject) => {
         const socket = tlsConnect(
-          { port: door.ports.door, host: '127.0.0.1', servername: 'localhost', ca: pki.organization.certificatePem },
+          { port: gateway.ports.door, host: '127.0.0.1', servername: 'localhost', ca: pki.organization.certificatePem },
           () => {
             resolve(socket.getPeerCertificate().serialNumber);
             socket.end();
@@ -509,7 +513,7 @@ describe('TLS', () => {
 
   test('refuses TLS 1.1', async () => {
     const options = {
-      port: door.ports.door,
+      port: gateway.ports.door,
       host: '127.0.0.1',
       servername: 'localhost',
       ca: pki.organization.certificatePem,
@@ -529,13 +533,15 @@ describe('the ops port', () => {
     const client = await (role === 'operator'
       ? pki.issue(pki.operator, OPERATOR_URI)
       : pki.issue(pki.organization, nodeUri(role)));
-    return post(door.ports.ops, pki, body ?? '', { path, client, method: body === undefined ? 'GET' : 'POST' });
+    return post(gateway.ports.ops, pki, body ?? '', { path, client, method: body === undefined ? 'GET' : 'POST' });
   };
 
   test('requires an operator or monitoring certificate, and ignores tokens', async () => {
-    await expect(post(door.ports.ops, pki, '', { method: 'GET', path: '/status', token: good })).rejects.toThrow();
+    await expect(post(gateway.ports.ops, pki, '', { method: 'GET', path: '/status', token: good })).rejects.toThrow();
     const forged = await pki.issue(pki.organization, OPERATOR_URI);
-    expect((await post(door.ports.ops, pki, '', { method: 'GET', path: '/status', client: forged })).status).toBe(401);
+    expect((await post(gateway.ports.ops, pki, '', { method: 'GET', path: '/status', client: forged })).status).toBe(
+      401,
+    );
     expect((await ops('/status', 'node')).status).toBe(403);
   });
 

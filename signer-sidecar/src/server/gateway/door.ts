@@ -4,10 +4,10 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 import { WebSocketServer } from 'ws';
-import { AnswerBudget, answerMemory } from '../../adapters/geth/answer-budget.ts';
+import { ResponseBudget, responseMemory } from '../../adapters/geth/answer-budget.ts';
 import { accessProof } from '../../base/caller.ts';
 import { clientAddress } from '../../base/client-address.ts';
 import {
@@ -34,7 +34,7 @@ import type { Authenticator } from './authenticate.ts';
 import { BannedAddresses } from './bans.ts';
 import { hasSend } from './batch-steps.ts';
 import { refusalStatus } from './dialect.ts';
-import type { Answer, Dispatcher, RpcCaller } from './dispatch.ts';
+import type { Dispatcher, HttpResponse, RpcCaller } from './dispatch.ts';
 import { Drain, type DrainTimes } from './drain.ts';
 import { bodyMemory, chargeParsed, MAX_BODY_COST, parsedCost, readChargedBody } from './request-body.ts';
 import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
@@ -42,15 +42,15 @@ import { SUBSCRIPTION_LIMITS } from './subscriptions.ts';
 import { checkTarget, dialectOf, idempotencyKey, isRest, path, query } from './target.ts';
 import type { Tickets } from './tickets.ts';
 import { MAX_TOKEN_LENGTH } from './tokens.ts';
-import { UnreadAnswers } from './unread.ts';
+import { UnreadResponses } from './unread.ts';
 import { WebSocketSession } from './websocket.ts';
 
 const MAX_WEBSOCKETS = 1024;
 /** Node.js's default header limit, reserved for the headers other than the token. */
 const OTHER_HEADERS_LENGTH = 16 * 1024;
 
-export interface DoorParts {
-  config: DoorConfig;
+export interface GatewayParts {
+  config: GatewayConfig;
   tls: TlsFiles;
   authenticator: Authenticator;
   /** Absent if this gateway has no database for tickets. */
@@ -74,8 +74,8 @@ export function tlsOptions(files: TlsFiles) {
   };
 }
 
-export class Door {
-  readonly #parts: DoorParts;
+export class Gateway {
+  readonly #parts: GatewayParts;
   readonly #server: Server;
   readonly #subjects: RateLimiter;
   readonly #inFlight: InFlight;
@@ -83,17 +83,17 @@ export class Door {
   readonly #subscriptions = new InFlight(SUBSCRIPTION_LIMITS.perGateway);
   readonly #bodies = bodyMemory();
   readonly #maxBodyBytes: number;
-  readonly #unread: UnreadAnswers;
+  readonly #unread: UnreadResponses;
   readonly #sockets: WebSocketServer;
   readonly #sessions = new Set<WebSocketSession>();
   readonly #drain: Drain;
 
-  constructor(parts: DoorParts) {
+  constructor(parts: GatewayParts) {
     this.#parts = parts;
     const { limits } = parts.config;
     this.#subjects = new RateLimiter({ perSecond: limits.requestsPerSecond, burst: limits.burst });
     this.#inFlight = new InFlight(limits.concurrency);
-    this.#unread = new UnreadAnswers(answerMemory, parts.log);
+    this.#unread = new UnreadResponses(responseMemory, parts.log);
     this.#maxBodyBytes = Math.min(limits.maxBodyBytes, MAX_BODY_COST);
     this.#sockets = new WebSocketServer({
       noServer: true,
@@ -132,7 +132,7 @@ export class Door {
     parts.metrics.gauge(
       'quorum_door_buffered_bytes',
       'Bytes of requests and responses that are charged to the memory budget.',
-      () => this.#bodies.bytes + answerMemory.bytes,
+      () => this.#bodies.bytes + responseMemory.bytes,
     );
   }
 
@@ -155,10 +155,10 @@ export class Door {
     const started = performance.now();
     try {
       if (this.#cors(request, response) === 'answered') return;
-      if (isRest(request)) await this.#answerRest(request, response);
+      if (isRest(request)) await this.#serveRest(request, response);
       else {
         checkTarget(request);
-        await this.#answer(request, response);
+        await this.#serveRpc(request, response);
       }
     } catch (thrown) {
       this.#refuse(request, response, toRpcError(thrown));
@@ -167,14 +167,14 @@ export class Door {
     }
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serveRpc(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { authenticator, dispatcher, config } = this.#parts;
     const { socket } = request;
     const identity = await authenticator.identify(request);
     if (identity.isNode) this.#drain.fromGateway(socket);
-    const user = limited(identity);
+    const user = limitKey(identity);
     const reader = { user, hasSent: false };
-    const answer = await this.#counted<Answer>(user, async (charge, budget) => {
+    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
       const parsed = parseBody(await readChargedBody(request, this.#maxBodyBytes, charge), config.limits.maxBatch);
       this.#spend(user, parsed.calls.length);
       reader.hasSent = hasSend(parsed);
@@ -183,20 +183,20 @@ export class Door {
       const dialect = dialectOf(request);
       const { stopWaiting } = this.#drain;
       const caller = { identity, idempotencyKey: idempotencyKey(request), access, remoteAddress, dialect, stopWaiting };
-      return dispatcher.answer(parsed, caller, budget);
+      return dispatcher.dispatch(parsed, caller, budget);
     });
-    this.#drain.beforeAnswer(response);
+    this.#drain.beforeResponse(response);
     write(response, answer, { unread: this.#unread, reader });
   }
 
-  async #answerRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serveRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { authenticator, rest } = this.#parts;
     const { route, params } = rest.match(request.method ?? '', path(request));
     const identity = await authenticator.identify(request);
     const rules = checkScope(route, { identity }, path(request));
-    const user = limited(identity);
+    const user = limitKey(identity);
     const reader = { user, hasSent: route.method !== 'GET' };
-    const answer = await this.#counted<Answer>(user, async (charge, budget) => {
+    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
       const body = parseRestBody(route, await readChargedBody(request, this.#maxBodyBytes, charge));
       this.#spend(user, 1);
       const {
@@ -224,7 +224,7 @@ export class Door {
       if (!reader.hasSent) budget.keep(text.length);
       return { status, body: text, headers };
     });
-    this.#drain.beforeAnswer(response);
+    this.#drain.beforeResponse(response);
     write(response, answer, { unread: this.#unread, reader });
   }
 
@@ -238,10 +238,10 @@ export class Door {
    * Runs one request within the concurrency and memory limits. The caller must charge the response as unread before the
    * next turn of the event loop.
    */
-  async #counted<T>(user: string | undefined, work: (body: Charge, budget: AnswerBudget) => Promise<T>): Promise<T> {
+  async #counted<T>(user: string | undefined, work: (body: Charge, budget: ResponseBudget) => Promise<T>): Promise<T> {
     enter(this.#inFlight, user, 'requests in flight');
     const body = this.#bodies.open(user);
-    const budget = new AnswerBudget(user);
+    const budget = new ResponseBudget(user);
     try {
       return await work(body, budget);
     } finally {
@@ -263,7 +263,7 @@ export class Door {
     response.setHeader('access-control-allow-origin', origin);
     response.setHeader('vary', 'origin');
     if (request.method !== 'OPTIONS') return 'goes on';
-    this.#drain.beforeAnswer(response);
+    this.#drain.beforeResponse(response);
     response.writeHead(204, {
       'access-control-allow-methods': 'GET, POST, PUT, DELETE',
       'access-control-allow-headers': 'authorization, content-type, idempotency-key, quorum-session, quorum-password',
@@ -283,7 +283,7 @@ export class Door {
     // An aborted request has no socket.
     const banned = this.#parts.authenticator.bans.isBanned(request.socket?.remoteAddress ?? '');
     if (banned || (!request.complete && !small)) response.setHeader('connection', 'close');
-    this.#drain.beforeAnswer(response);
+    this.#drain.beforeResponse(response);
     if (!isRest(request)) {
       const dialect = dialectOf(request);
       write(response, { status: refusalStatus(dialect, error), body: refusalText(error, dialect), error });
@@ -309,7 +309,7 @@ export class Door {
       const access = identity.kind === 'ticket' ? undefined : accessProof(request);
       if (socket.destroyed) return;
       if (this.#drain.closed) throw draining();
-      const user = limited(identity);
+      const user = limitKey(identity);
       enter(this.#connected, user, 'WebSockets');
       socket.once('close', () => this.#connected.leave(user));
       this.#sockets.handleUpgrade(request, socket, head, (client) =>
@@ -324,7 +324,7 @@ export class Door {
 
   #open(client: import('ws').WebSocket, socket: Duplex, caller: RpcCaller): void {
     const { identity, dialect } = caller;
-    const user = limited(identity);
+    const user = limitKey(identity);
     const { config, tickets, disabled, dispatcher, metrics, nodes, log } = this.#parts;
     const reader = { user, hasSent: false };
     const { stopWaiting } = this.#drain;
@@ -334,7 +334,7 @@ export class Door {
       socket,
       identity,
       reader,
-      shared: { bodies: this.#bodies, answers: answerMemory, subscriptions: this.#subscriptions },
+      shared: { bodies: this.#bodies, answers: responseMemory, subscriptions: this.#subscriptions },
       openUpstream: () => nodes.openWebSocket(identity.isNode === true),
       log,
       answer: async (text, subscriptions, closing) => {
@@ -349,7 +349,7 @@ export class Door {
           return await this.#counted(user, async (charge, budget) => {
             chargeParsed(charge, cost);
             reader.hasSent ||= hasSend(calls);
-            return (await dispatcher.answer(calls, { ...caller, subscriptions, filters, stopWaiting }, budget)).body;
+            return (await dispatcher.dispatch(calls, { ...caller, subscriptions, filters, stopWaiting }, budget)).body;
           });
         } catch (thrown) {
           const error = toRpcError(thrown);
@@ -391,12 +391,12 @@ export class Door {
 }
 
 /** Returns the key for per-user limits. Undefined for another gateway, which has already limited its users. */
-function limited(identity: Identity): string | undefined {
+function limitKey(identity: Identity): string | undefined {
   return identity.isNode ? undefined : identityKey(identity);
 }
 
 /** Takes a slot. @throws RpcError if all slots are taken, or `user` has reached their share */
-function enter(places: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
-  if (places.enter(user)) return;
-  throw places.count < places.limit ? overShare(what, places.limit) : overloaded(places.limit);
+function enter(slots: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
+  if (slots.enter(user)) return;
+  throw slots.count < slots.limit ? overShare(what, slots.limit) : overloaded(slots.limit);
 }

@@ -23,7 +23,7 @@ import {
 import { TestService } from '../../../test/gateway/service-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
-import { type DoorOverrides, startDoor } from '../../programs/door.ts';
+import { type GatewayOverrides, startGateway } from '../../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 const RECEIVER = `0x${'44'.repeat(20)}`;
@@ -59,33 +59,40 @@ describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
     pki?.remove();
   });
 
-  async function startPod(overrides: DoorOverrides = {}, hsm = new MemoryHsm(7)): Promise<Pod> {
+  async function startPod(overrides: GatewayOverrides = {}, hsm = new MemoryHsm(7)): Promise<Pod> {
     const name = `node-${started++}`;
     const geth = new TestNode(chain.url);
     await geth.start();
-    const doorsFile = pki.file(`${name}.json`);
-    writeFileSync(doorsFile, '{"doors":[]}');
+    const gatewaysFile = pki.file(`${name}.json`);
+    writeFileSync(gatewaysFile, '{"doors":[]}');
     const config = testConfig(pki, {
       node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
       issuers: issuer.config,
       upstream: { http: geth.url, ws: geth.url.replace('http', 'ws') },
-      doorsFile,
+      doorsFile: gatewaysFile,
       limits: { requestsPerSecond: 10_000, burst: 10_000 },
       signer: testSigner(ACCOUNT, { database: postgres.config }),
     });
     const store = new PostgresStore(postgres.config, log);
-    const door = await startDoor(config, log, { hsm, store, lookMs: 200, ledger: false, warmUpMs: 6e5, ...overrides });
+    const gateway = await startGateway(config, log, {
+      hsm,
+      store,
+      pollMs: 200,
+      ledger: false,
+      warmUpMs: 6e5,
+      ...overrides,
+    });
     let stopped: Promise<void> | undefined;
     const pod: Pod = {
-      port: door.ports.door,
+      port: gateway.ports.door,
       geth,
       hsm,
-      probe: async (path) => (await fetch(`http://127.0.0.1:${door.ports.probes}${path}`)).status,
+      probe: async (path) => (await fetch(`http://127.0.0.1:${gateway.ports.probes}${path}`)).status,
       async forwardTo({ port }) {
-        writeFileSync(doorsFile, JSON.stringify({ doors: [{ name: 'other', url: `https://localhost:${port}` }] }));
-        await until(async () => /^quorum_door_nodes_up\S* 2$/m.test(await door.metrics.registry.metrics()));
+        writeFileSync(gatewaysFile, JSON.stringify({ doors: [{ name: 'other', url: `https://localhost:${port}` }] }));
+        await until(async () => /^quorum_door_nodes_up\S* 2$/m.test(await gateway.metrics.registry.metrics()));
       },
-      stop: () => (stopped ??= door.stop()),
+      stop: () => (stopped ??= gateway.stop()),
     };
     cleanUps.push(() => pod.stop().then(() => geth.kill()));
     if (hsm.ready()) await until(async () => (await pod.probe('/readyz')) === 200);

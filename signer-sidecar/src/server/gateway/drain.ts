@@ -86,7 +86,7 @@ export class Drain {
   }
 
   /** Call before writing the headers of a response. During a drain it makes the response the connection's last. */
-  beforeAnswer(response: ServerResponse): void {
+  beforeResponse(response: ServerResponse): void {
     if (this.#handover === undefined) return;
     const { socket } = response.req;
     if (this.#gateways.has(socket) && !this.#closed) return;

@@ -1,26 +1,26 @@
 /** Adds hints about the chain's EVM version and free gas to a node's errors for simulated calls. */
-import { simulatedBy } from '../../adapters/geth/call-params.ts';
+import { simulatedTransaction } from '../../adapters/geth/call-params.ts';
 import { isMissingOpcode, withEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { adviceOn, USE_PRICE_ZERO } from '../../adapters/geth/node-advice.ts';
-import type { CallPasser, ChainClient } from '../../adapters/geth/upstream.ts';
+import type { CallForwarder, ChainClient } from '../../adapters/geth/upstream.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
 import { isErrorText } from './dialect.ts';
 
 /** Errors for an account without funds. GoQuorum charges the gas price of a simulated call even where gas is free. */
 const CANNOT_PAY = /^(err: )?insufficient funds|^gas required exceeds allowance/i;
 
-export class ExplainedCalls implements CallPasser {
-  readonly #passer: CallPasser;
+export class ExplainedCalls implements CallForwarder {
+  readonly #passer: CallForwarder;
   readonly #chain: ChainClient;
 
-  constructor(passer: CallPasser, chain: ChainClient) {
+  constructor(passer: CallForwarder, chain: ChainClient) {
     this.#passer = passer;
     this.#chain = chain;
   }
 
   async pass(call: RpcCall): Promise<string> {
     const text = await this.#passer.pass(call);
-    if (simulatedBy(call) === undefined || !isErrorText(text)) return text;
+    if (simulatedTransaction(call) === undefined || !isErrorText(text)) return text;
     const response = JSON.parse(text) as RpcResponse;
     const explained = await this.#explain(call, response);
     return explained === response ? text : JSON.stringify(explained);
@@ -32,7 +32,7 @@ export class ExplainedCalls implements CallPasser {
   }
 
   async #explain(call: RpcCall, response: RpcResponse): Promise<RpcResponse> {
-    const transaction = simulatedBy(call);
+    const transaction = simulatedTransaction(call);
     if (transaction === undefined || !('error' in response) || typeof response.error?.message !== 'string') {
       return response;
     }

@@ -15,7 +15,7 @@ import {
   testConfig,
   until,
 } from '../../../test/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 /** Creation code of a contract that emits `Called()` on every call. */
 const CREATION = `0x602780600b6000396000f37f${id('Called()').slice(2)}60006000a100`;
@@ -23,7 +23,7 @@ const FREE = { type: 0, gasPrice: 0, gasLimit: 200_000 };
 
 let pki: TestPki;
 let chain: TestChain;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let token: string;
 
 beforeAll(async () => {
@@ -34,28 +34,28 @@ beforeAll(async () => {
     issuer.token('alice', 'rpc://eth_* rpc://net_*'),
   ]);
   const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws') };
-  door = await startDoor(testConfig(pki, { issuers: issuer.config, upstream }), pino({ level: 'silent' }));
+  gateway = await startGateway(testConfig(pki, { issuers: issuer.config, upstream }), pino({ level: 'silent' }));
 });
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   await chain?.stop();
   pki?.remove();
 });
 
-const ask = async (method: string, params: unknown[] = []) =>
-  (await post(door.ports.door, pki, rpc(method, params), { token })).body;
+const send = async (method: string, params: unknown[] = []) =>
+  (await post(gateway.ports.door, pki, rpc(method, params), { token })).body;
 
 test('delivers contract events to ethers and viem over HTTP', async () => {
-  const user = provider(door.ports.door, pki, token);
+  const user = provider(gateway.ports.door, pki, token);
   const wallet = new Wallet(id('a key'), user);
   const created = await (await wallet.sendTransaction({ ...FREE, data: CREATION })).wait();
   const address = created!.contractAddress as Hex;
-  const seen = { ethers: 0, viem: 0 };
+  const events = { ethers: 0, viem: 0 };
   await new Contract(address, ['event Called()'], user).on('Called', () => {
-    seen.ethers += 1;
+    events.ethers += 1;
   });
   const request = async ({ method, params }: { method: string; params?: unknown[] }) => {
-    const { result, error } = await ask(method, params);
+    const { result, error } = await send(method, params);
     if (error) throw error;
     return result;
   };
@@ -64,31 +64,31 @@ test('delivers contract events to ethers and viem over HTTP', async () => {
     address,
     abi: parseAbi(['event Called()']),
     onLogs: (logs) => {
-      seen.viem += logs.length;
+      events.viem += logs.length;
     },
   });
   await until(async () => {
     await (await wallet.sendTransaction({ ...FREE, to: address })).wait();
-    return seen.ethers > 1 && seen.viem > 1;
+    return events.ethers > 1 && events.viem > 1;
   });
   unwatch();
   user.destroy();
 });
 
 test('refuses a subscription over HTTP and names the alternatives', async () => {
-  const { error } = await ask('eth_subscribe', ['newHeads']);
+  const { error } = await send('eth_subscribe', ['newHeads']);
   expect(error).toMatchObject({ code: -32601, data: { reason: 'method_not_exposed', method: 'eth_subscribe' } });
   expect(error.data.action).toMatch(/eth_newFilter.*wss:/);
 });
 
 test("returns geth's error format at /geth for calls, batches, WebSockets and refused requests", async () => {
   const calls = [rpc('web3_clientVersion'), rpc('eth_getFilterChanges', ['0x1']), rpc('eth_getBalance', ['0x1'])];
-  const socket = new WebSocket(`wss://localhost:${door.ports.door}/geth`, {
+  const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/geth`, {
     ca: pki.organization.certificatePem,
     headers: { authorization: `Bearer ${token}` },
   });
   await once(socket, 'open');
-  const http = (body: unknown) => post(door.ports.door, pki, body, { token, path: '/geth' });
+  const http = (body: unknown) => post(gateway.ports.door, pki, body, { token, path: '/geth' });
   for (const body of [...calls, calls, '{']) {
     socket.send(typeof body === 'string' ? body : JSON.stringify(body));
     const [[frame], reply] = await Promise.all([once(socket, 'message'), http(body)]);
@@ -100,15 +100,15 @@ test("returns geth's error format at /geth for calls, batches, WebSockets and re
   }
   socket.close();
   expect((await http(calls[1])).body.error).toEqual({ code: -32000, message: 'filter not found' });
-  const anonymous = await post(door.ports.door, pki, calls[0], { path: '/geth/' });
+  const anonymous = await post(gateway.ports.door, pki, calls[0], { path: '/geth/' });
   expect([anonymous.status, Object.keys(anonymous.body.error)]).toEqual([401, ['code', 'message']]);
-  const released = await post(door.ports.door, pki, calls[0], { token });
+  const released = await post(gateway.ports.door, pki, calls[0], { token });
   expect(released).toMatchObject({ status: 403, body: { error: { data: { reason: 'missing_scope' } } } });
-  expect((await post(door.ports.door, pki, calls[0], { token, path: '/geth/x' })).status).toBe(404);
+  expect((await post(gateway.ports.door, pki, calls[0], { token, path: '/geth/x' })).status).toBe(404);
 });
 
 test('creates, polls and uninstalls a filter over a WebSocket', async () => {
-  const socket = new WebSocket(`wss://localhost:${door.ports.door}/`, {
+  const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/`, {
     ca: pki.organization.certificatePem,
     headers: { authorization: `Bearer ${token}` },
   });

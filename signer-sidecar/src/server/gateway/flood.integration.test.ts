@@ -3,12 +3,12 @@ import { Agent, request } from 'node:https';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
-let door: RunningDoor;
+let gateway: RunningGateway;
 
 const realNow = performance.now.bind(performance);
 let aheadMs = 0;
@@ -29,10 +29,10 @@ function stopClock(): (ms: number) => void {
 beforeAll(async () => {
   vi.spyOn(performance, 'now').mockImplementation(() => stoppedAt ?? realNow() + aheadMs);
   [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
-  door = await startDoor(testConfig(pki, { issuers: issuer.config }), log);
+  gateway = await startGateway(testConfig(pki, { issuers: issuer.config }), log);
 });
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   pki?.remove();
   vi.restoreAllMocks();
 });
@@ -44,7 +44,7 @@ function send(localAddress: string, token?: string, agent?: Agent): Promise<numb
       {
         host: '127.0.0.1',
         localAddress,
-        port: door.ports.door,
+        port: gateway.ports.door,
         servername: 'localhost',
         ca: pki.organization.certificatePem,
         method: 'POST',
@@ -64,10 +64,10 @@ function send(localAddress: string, token?: string, agent?: Agent): Promise<numb
 /** Sends requests until one is dropped. Reuses one connection, because handshakes would be too slow on a busy host. */
 async function flood(address: string, times: number): Promise<(number | 'dropped')[]> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const seen: (number | 'dropped')[] = [];
-  while (seen.length < times && seen.at(-1) !== 'dropped') seen.push(await send(address, undefined, agent));
+  const statuses: (number | 'dropped')[] = [];
+  while (statuses.length < times && statuses.at(-1) !== 'dropped') statuses.push(await send(address, undefined, agent));
   agent.destroy();
-  return seen;
+  return statuses;
 }
 
 /** Runs `work` while `address` keeps exceeding its rate limit. */
@@ -88,10 +88,10 @@ async function flooded(address: string, token: string | undefined, work: () => P
 
 test('refuses, rate-limits and then drops a flooding address, and serves other addresses', async () => {
   const advance = stopClock();
-  const seen = await flood('127.0.5.1', 1_000);
-  expect(seen[0]).toBe(401);
-  expect(seen).toContain(429);
-  expect(seen.at(-1)).toBe('dropped');
+  const statuses = await flood('127.0.5.1', 1_000);
+  expect(statuses[0]).toBe(401);
+  expect(statuses).toContain(429);
+  expect(statuses.at(-1)).toBe('dropped');
   const letThrough = async () => {
     const later: (number | 'dropped')[] = [];
     while (later.length < 20) later.push(await send('127.0.5.1'));
@@ -104,7 +104,7 @@ test('refuses, rate-limits and then drops a flooding address, and serves other a
   expect(await letThrough()).toBe(1);
   const good = await issuer.token('alice', 'rpc://eth_*');
   expect(await send('127.0.5.2', good)).toBe(200);
-  const metrics = await post(door.ports.ops, pki, '', {
+  const metrics = await post(gateway.ports.ops, pki, '', {
     method: 'GET',
     path: '/metrics',
     client: await pki.issue(pki.operator, 'quorum-operator://operator/operator/operator/quorum-operator'),
@@ -126,9 +126,9 @@ test('admits a valid client from a banned address after the flood, and lifts the
 test('rate-limits but never drops an address that a valid client shares', async () => {
   const good = await issuer.token('bob', 'rpc://eth_*');
   expect(await send('127.0.5.3', good)).toBe(200);
-  const seen = await flood('127.0.5.3', 500);
-  expect(seen).toContain(429);
-  expect(seen).not.toContain('dropped');
+  const statuses = await flood('127.0.5.3', 500);
+  expect(statuses).toContain(429);
+  expect(statuses).not.toContain('dropped');
   expect(await send('127.0.5.3', good)).toBe(200);
 });
 

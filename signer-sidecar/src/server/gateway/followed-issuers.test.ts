@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { type FollowedIssuer, issuersVersion } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { type IssuersFileEntry, issuersVersion } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
@@ -24,7 +24,7 @@ async function makeKey(kid: string) {
 const [first, second] = [await makeKey('first'), await makeKey('second')];
 type Key = typeof first;
 
-const entry = (keys: Key[], fetched = true): FollowedIssuer => ({
+const entry = (keys: Key[], fetched = true): IssuersFileEntry => ({
   issuer,
   audience: 'gateway',
   jwks: { keys: keys.map(({ jwk }) => jwk) },
@@ -32,10 +32,10 @@ const entry = (keys: Key[], fetched = true): FollowedIssuer => ({
 });
 
 /** By default a token waits longer than any test, so an unexpected wait fails the test. */
-function follow(initial: FollowedIssuer | undefined, options: Partial<FollowOptions> = {}) {
+function follow(initial: IssuersFileEntry | undefined, options: Partial<FollowOptions> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-issuers-'));
   const file = join(folder, 'issuers.json');
-  const write = (...issuers: FollowedIssuer[]) => {
+  const write = (...issuers: IssuersFileEntry[]) => {
     writeFileSync(file, JSON.stringify({ issuers }));
     return issuersVersion(JSON.stringify({ issuers }));
   };

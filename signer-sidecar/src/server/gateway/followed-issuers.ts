@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import {
-  type FollowedIssuer,
+  type IssuersFileEntry,
   type IssuersStatus,
   issuersFileSchema,
   issuersVersion,
@@ -40,12 +40,12 @@ export class FollowedIssuers extends TokenVerifier {
   readonly #missing = new Map<string, number>();
   /** By issuer, the `performance.now()` until which the status requests a key fetch from the operator. */
   readonly #wanted = new Map<string, number>();
-  #issuers: readonly FollowedIssuer[] = [];
+  #issuers: readonly IssuersFileEntry[] = [];
   #version: string | undefined;
 
   /** @param configured used only without a file, because this older copy may hold revoked keys */
   constructor(
-    configured: readonly FollowedIssuer[],
+    configured: readonly IssuersFileEntry[],
     file: string | undefined,
     log: Logger,
     options: Partial<FollowOptions> = {},
@@ -59,7 +59,7 @@ export class FollowedIssuers extends TokenVerifier {
     this.reload();
   }
 
-  get issuers(): FollowedIssuer[] {
+  get issuers(): IssuersFileEntry[] {
     return [...this.#issuers];
   }
 
@@ -94,7 +94,7 @@ export class FollowedIssuers extends TokenVerifier {
     clearInterval(this.#poll);
   }
 
-  #replace(issuers: readonly FollowedIssuer[]): void {
+  #replace(issuers: readonly IssuersFileEntry[]): void {
     const before = keysOf(this.#issuers);
     this.replaceIssuers(issuers);
     this.#issuers = issuers;
@@ -149,7 +149,7 @@ const WANTED_MS = 8_000;
 /** Hashed, because a `kid` can be as long as a token. */
 const idOf = ({ issuer, kid }: KeyName): string => hash('sha256', JSON.stringify([issuer, kid]), 'base64');
 
-function keysOf(issuers: readonly FollowedIssuer[]): KeyName[] {
+function keysOf(issuers: readonly IssuersFileEntry[]): KeyName[] {
   return issuers.flatMap(({ issuer, jwks }) =>
     jwks.keys.flatMap(({ kid }) => (kid === undefined ? [] : { issuer, kid })),
   );

@@ -7,7 +7,7 @@ import { createServer, type Server } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import fc from 'fast-check';
 import { exportJWK, SignJWT } from 'jose';
 import { pino } from 'pino';
@@ -29,7 +29,7 @@ import {
 import type { AccountHsm } from '../../adapters/hsm/types.ts';
 import { CredentialError, type CredentialOp, type CredentialRequest } from '../../adapters/sealing/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const CASES = Number(process.env.CASES ?? 10_000);
 const SEED = Number(process.env.SEED ?? 20_260_605);
@@ -44,11 +44,11 @@ let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let geth: Server;
 let store: EmbeddedStore;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let good: string;
 /** JWT with the admin scope, but without an administrator's session. */
 let admin: string;
-let doorConfig: (hsm: MemoryHsm) => DoorConfig;
+let gatewayConfig: (hsm: MemoryHsm) => GatewayConfig;
 const quiet = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 const hsm = new MemoryHsm(3);
 const sent: string[] = [];
@@ -100,14 +100,14 @@ beforeAll(async () => {
   await until(() => geth.listening);
   const url = `http://127.0.0.1:${(geth.address() as AddressInfo).port}`;
   store = new EmbeddedStore('memory://', log);
-  doorConfig = ({ account }) =>
+  gatewayConfig = ({ account }) =>
     testConfig(pki, {
       issuers: issuer.config,
       upstream: { http: url, ws: url.replace('http', 'ws') },
       limits: { requestsPerSecond: 100_000, burst: 100_000, maxBodyBytes: MAX_BODY, maxBatch: 20 },
       signer: testSigner(account),
     });
-  door = await startDoor(doorConfig(hsm), log, { hsm, store, repair: quiet, checkpoints: noCheckpoints });
+  gateway = await startGateway(gatewayConfig(hsm), log, { hsm, store, repair: quiet, checkpoints: noCheckpoints });
   await store.whenReady();
   const everything =
     'rpc://eth_* rpc://net_* rpc://web3_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4';
@@ -116,20 +116,25 @@ beforeAll(async () => {
   await until(async () => (await transfer()).body.reason !== 'database_unavailable', 60_000);
 });
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   geth?.close();
   pki?.remove();
 });
 
 const transfer = () =>
-  post(door.ports.door, pki, { amount: '0', receiver: `0x${'11'.repeat(20)}` }, { path: '/v1/transfers', token: good });
+  post(
+    gateway.ports.door,
+    pki,
+    { amount: '0', receiver: `0x${'11'.repeat(20)}` },
+    { path: '/v1/transfers', token: good },
+  );
 
 // --- Sending
 
 interface Case {
   name: string;
   /** Defaults to the gateway that signs without a session. */
-  at?: RunningDoor;
+  at?: RunningGateway;
   method?: string;
   path?: string;
   body?: string | Buffer;
@@ -147,7 +152,7 @@ interface Reply {
 const agents = Array.from({ length: ADDRESSES }, () => new Agent({ keepAlive: true, maxSockets: 2 }));
 
 function send(index: number, one: Case): Promise<Reply> {
-  const { at: asked = door, method = 'POST', path = '/', body = '', headers = {}, token } = one;
+  const { at: target = gateway, method = 'POST', path = '/', body = '', headers = {}, token } = one;
   const at = index % ADDRESSES;
   const authorization = token === null ? {} : { authorization: `Bearer ${token ?? good}` };
   return new Promise((resolve, reject) => {
@@ -157,7 +162,7 @@ function send(index: number, one: Case): Promise<Reply> {
         host: '127.0.0.1',
         localAddress: `127.0.1.${at + 1}`,
         servername: 'localhost',
-        port: asked.ports.door,
+        port: target.ports.door,
         path,
         method,
         agent: agents[at]!,
@@ -213,8 +218,8 @@ function fault({ status, type, text }: Reply): string | undefined {
 
 function problemFault(status: number, body: Record<string, unknown>): string | undefined {
   if (status < 400 || body.status !== status) return `status ${status} in a problem of ${body.status}`;
-  const words = [body.type, body.title, body.reason, body.action];
-  return words.every((word) => typeof word === 'string' && word !== '') ? undefined : 'an incomplete problem';
+  const fields = [body.type, body.title, body.reason, body.action];
+  return fields.every((word) => typeof word === 'string' && word !== '') ? undefined : 'an incomplete problem';
 }
 
 function rpcFault(answer: unknown): string | undefined {
@@ -828,7 +833,7 @@ async function lastEntry(): Promise<string> {
 
 /** Requests one valid signature, to prove that the gateway can sign and that signatures are counted. */
 async function signsOnce(): Promise<void> {
-  const reply = await post(door.ports.door, pki, rpc('personal_sign', ['0x01', account()]), { token: good });
+  const reply = await post(gateway.ports.door, pki, rpc('personal_sign', ['0x01', account()]), { token: good });
   expect(reply.body.result).toMatch(/^0x/);
   wanted += 1;
   expect(hsm.signed).toBe(wanted);
@@ -849,10 +854,10 @@ describe(`${CASES} cases of bad input`, () => {
 
   test('refuses invalid requests for users, sessions and the PIN', async () => {
     const closed = new ClosedHsm(4);
-    const users = await startDoor(doorConfig(closed), log, { hsm: closed, repair: quiet });
+    const users = await startGateway(gatewayConfig(closed), log, { hsm: closed, repair: quiet });
     try {
-      const ask = () => post(users.ports.door, pki, { password: 'wrong' }, { path: '/v1/sessions', token: admin });
-      await until(async () => (await ask()).status < 500, 60_000);
+      const exchange = () => post(users.ports.door, pki, { password: 'wrong' }, { path: '/v1/sessions', token: admin });
+      await until(async () => (await exchange()).status < 500, 60_000);
       await sendAll(sample(credentialCase, 0.08, 5).map((one) => ({ ...one, at: users })));
       expect(closed.signed).toBe(0);
     } finally {
@@ -907,7 +912,7 @@ const ticketCase: fc.Arbitrary<Handshake> = fc
 
 /** Returns the HTTP status with which a WebSocket handshake is refused. */
 function handshake(index: number, { token, headers = {}, path = '/' }: Handshake): Promise<number> {
-  const client = new WebSocket(`wss://localhost:${door.ports.door}${path}`, {
+  const client = new WebSocket(`wss://localhost:${gateway.ports.door}${path}`, {
     ca: pki.organization.certificatePem,
     localAddress: `127.0.2.${(index % ADDRESSES) + 1}`,
     headers: { ...(token === null ? {} : { authorization: `Bearer ${token}` }), ...headers },
@@ -944,14 +949,14 @@ const rawCase: fc.Arbitrary<string | Buffer> = fc.oneof(
 /** Sends raw bytes and returns the response's first line, or `closed`. */
 function raw(bytes: string | Buffer, index: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    let heard = '';
+    let received = '';
     const timer = setTimeout(
       () => reject(new Error(`no answer: the door hangs at ${Buffer.from(bytes).toString('latin1').slice(0, 200)}`)),
       HANG_MS,
     );
     const socket = connectTls({
       host: '127.0.0.1',
-      port: door.ports.door,
+      port: gateway.ports.door,
       servername: 'localhost',
       localAddress: `127.0.3.${(index % ADDRESSES) + 1}`,
       ca: pki.organization.certificatePem,
@@ -959,11 +964,11 @@ function raw(bytes: string | Buffer, index: number): Promise<string> {
     const end = () => {
       clearTimeout(timer);
       socket.destroy();
-      resolve(heard === '' ? 'closed' : heard.split('\r\n')[0]!);
+      resolve(received === '' ? 'closed' : received.split('\r\n')[0]!);
     };
     socket.on('secureConnect', () => socket.end(bytes));
     socket.on('data', (chunk: Buffer) => {
-      heard += chunk.toString('latin1');
+      received += chunk.toString('latin1');
     });
     socket.on('close', end).on('error', end);
   });
@@ -992,7 +997,7 @@ async function frames(cases: Frame[]): Promise<void> {
     while (next < cases.length && faults.length < 5) {
       const one = cases[next]!;
       next += 1;
-      const answer = await ask(client, one.body);
+      const answer = await exchange(client, one.body);
       const why =
         answer.kind === 'text'
           ? fault({ status: 200, type: 'application/json', text: answer.text })
@@ -1007,7 +1012,7 @@ async function frames(cases: Frame[]): Promise<void> {
 }
 
 async function connect(): Promise<WebSocket> {
-  const client = new WebSocket(`wss://localhost:${door.ports.door}/`, {
+  const client = new WebSocket(`wss://localhost:${gateway.ports.door}/`, {
     ca: pki.organization.certificatePem,
     headers: { authorization: `Bearer ${good}` },
   });
@@ -1016,14 +1021,14 @@ async function connect(): Promise<WebSocket> {
   return client;
 }
 
-type Heard = { kind: 'text'; text: string } | { kind: 'closed'; text: '' } | { kind: 'silent'; text: '' };
+type Received = { kind: 'text'; text: string } | { kind: 'closed'; text: '' } | { kind: 'silent'; text: '' };
 
-function ask(client: WebSocket, body: string | Buffer): Promise<Heard> {
+function exchange(client: WebSocket, body: string | Buffer): Promise<Received> {
   return new Promise((resolve) => {
-    const done = (heard: Heard) => {
+    const done = (received: Received) => {
       clearTimeout(timer);
       client.removeAllListeners('message').removeAllListeners('close');
-      resolve(heard);
+      resolve(received);
     };
     const timer = setTimeout(() => done({ kind: 'silent', text: '' }), HANG_MS);
     client.on('message', (data) => done({ kind: 'text', text: data.toString() }));

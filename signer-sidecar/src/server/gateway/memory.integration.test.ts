@@ -10,15 +10,15 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 import { WebSocket } from 'ws';
 import { makeIssuer, post, type Reply, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
 import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
-import { answerMemory } from '../../adapters/geth/answer-budget.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { responseMemory } from '../../adapters/geth/answer-budget.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 const MIB = 1024 * 1024;
 const node = new SizedNode();
 let pki: TestPki;
-let gateway: RunningDoor;
+let gateway: RunningGateway;
 /** A gateway without a node, which forwards to `gateway`. */
-let forwarder: RunningDoor;
+let forwarder: RunningGateway;
 let [alice, bob]: string[] = [];
 
 beforeAll(async () => {
@@ -27,16 +27,16 @@ beforeAll(async () => {
   [alice, bob] = await Promise.all(['alice', 'bob'].map((user) => issuer.token(user, 'rpc://*_*')));
   const limits = { requestsPerSecond: 100_000, burst: 100_000, concurrency: 1_000 };
   const start = (changes: object) =>
-    startDoor(testConfig(pki, { issuers: issuer.config, limits, ...changes }), pino({ level: 'silent' }), {
+    startGateway(testConfig(pki, { issuers: issuer.config, limits, ...changes }), pino({ level: 'silent' }), {
       ledger: false,
     });
   gateway = await start({ upstream: await node.start() });
-  const doorsFile = pki.file('doors.json');
+  const gatewaysFile = pki.file('doors.json');
   writeFileSync(
-    doorsFile,
+    gatewaysFile,
     JSON.stringify({ doors: [{ name: 'one', url: `https://localhost:${gateway.ports.door}` }] }),
   );
-  forwarder = await start({ upstream: null, doorsFile });
+  forwarder = await start({ upstream: null, doorsFile: gatewaysFile });
 });
 afterAll(async () => {
   await forwarder?.stop();
@@ -73,37 +73,37 @@ async function connect(token = alice!) {
     await until(() => messages.length >= length || socket.readyState === WebSocket.CLOSED);
     return messages.splice(0, length);
   };
-  const ask = (...bodies: unknown[]) => {
+  const exchange = (...bodies: unknown[]) => {
     for (const body of bodies) socket.send(JSON.stringify(body));
     return next(bodies.length);
   };
-  return { socket, ask, next };
+  return { socket, exchange, next };
 }
 
 /** Fills the response memory pool up to its reserve. Returns a function that releases it. */
 function fillPool(): () => void {
-  const charge = answerMemory.open('others');
+  const charge = responseMemory.open('others');
   charge.force(66 * MIB);
   return () => charge.release();
 }
 
 describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   ['HTTP', async (body) => (await http(body)).body],
-  ['a WebSocket', async (body) => (await (await connect()).ask(body))[0]],
-])('memory limits over %s', (_, ask) => {
+  ['a WebSocket', async (body) => (await (await connect()).exchange(body))[0]],
+])('memory limits over %s', (_, exchange) => {
   test('limits all steps of a batch to 32 MiB in total', async () => {
     const steps = Array.from({ length: 5 }, () => [logs(10 * MIB), rpc('eth_accounts')]).flat();
-    expect(count(await ask([send, ...steps]))).toEqual({ ok: 9, answer_too_large: 2 });
+    expect(count(await exchange([send, ...steps]))).toEqual({ ok: 9, answer_too_large: 2 });
   });
 
   test('preserves non-ASCII text and large IDs in a large response', async () => {
     const text = 'é€😀'.repeat(100_000);
-    const [answer, other] = await ask([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
+    const [answer, other] = await exchange([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
     expect([answer.id, answer.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
   });
 
   test('returns the result of a send when a read in the same batch is too large', async () => {
-    const answers = await ask([send, logs(33 * MIB), send]);
+    const answers = await exchange([send, logs(33 * MIB), send]);
     expect(outcomes(answers)).toEqual(['ok', 'answer_too_large', 'ok']);
     expect([answers[0].result, answers[2].result]).toEqual([SENT_HASH, SENT_HASH]);
   });
@@ -111,13 +111,13 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
   test('refuses a large read as retryable while the pool is full, and serves small reads and large sends', async () => {
     const release = fillPool();
     const large = rpc('eth_sendRawTransaction', [`0x${'00'.repeat(MIB)}`]);
-    const answers = await ask([logs(MIB), large, logs(100_000)]).finally(release);
+    const answers = await exchange([logs(MIB), large, logs(100_000)]).finally(release);
     expect(outcomes(answers)).toEqual(['memory_exhausted', 'ok', 'ok']);
     expect(answers[0].error.data.retryable).toBe(true);
   });
 
   test('refuses a body with too many JSON values before parsing it', async () => {
-    expect(outcomes(await ask(rpc('eth_accounts', Array(1_000_000).fill({}))))).toEqual(['too_large']);
+    expect(outcomes(await exchange(rpc('eth_accounts', Array(1_000_000).fill({}))))).toEqual(['too_large']);
   });
 
   test("counts bodies in flight against their user's share", async () => {
@@ -127,7 +127,7 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
     const held = Array.from({ length: 2 }, () => http(body));
     await until(() => node.held === 2);
     const complex = rpc('eth_accounts', Array(30_000).fill({}), 7);
-    const [refused, other] = [await ask(complex), await http(complex, bob)];
+    const [refused, other] = [await exchange(complex), await http(complex, bob)];
     const unread = await http(body).finally(gate.resolve);
     expect(outcomes([refused, other.body, unread.body])).toEqual(['memory_exhausted', 'ok', 'memory_exhausted']);
     await Promise.all(held);
@@ -145,8 +145,8 @@ test("passes on another gateway's memory refusal without marking its node as dow
 test('does not queue a send behind reads that occupy all connections to the node', async () => {
   const gate = Promise.withResolvers<void>();
   [node.gate, node.held] = [gate.promise, 0];
-  const { ask } = await connect();
-  const reads = ask(...Array(70).fill(rpc('txpool_status', [{ held: true }])));
+  const { exchange } = await connect();
+  const reads = exchange(...Array(70).fill(rpc('txpool_status', [{ held: true }])));
   await until(() => node.held === 16);
   expect((await http(send).finally(gate.resolve)).body.result).toBe(SENT_HASH);
   expect(count(await reads)).toEqual({ ok: 70 });
@@ -181,22 +181,22 @@ test("closes a WebSocket with 1013 when its unfinished message exceeds the user'
 describe('subscription events', () => {
   async function subscriber() {
     const client = await connect();
-    const [{ result: id }] = await client.ask(rpc('eth_subscribe', ['newHeads']));
+    const [{ result: id }] = await client.exchange(rpc('eth_subscribe', ['newHeads']));
     return { ...client, id: id as string };
   }
 
   test('are delivered after a 24 MiB response, and the WebSocket stays open', async () => {
-    const { socket, ask, next, id } = await subscriber();
+    const { socket, exchange, next, id } = await subscriber();
     socket.pause();
     socket.send(JSON.stringify(logs(24 * MIB)));
-    await until(async () => answerMemory.bytes > 24 * MIB && (await gauge('in_flight')) === 0);
-    const before = answerMemory.bytes;
+    await until(async () => responseMemory.bytes > 24 * MIB && (await gauge('in_flight')) === 0);
+    const before = responseMemory.bytes;
     node.emit(id, 10_000);
-    await until(() => answerMemory.bytes > before + 10_000);
+    await until(() => responseMemory.bytes > before + 10_000);
     socket.resume();
     const [answer, event] = await next(2);
     expect([answer.result.length, event.params.result.length]).toEqual([24 * MIB, 10_000]);
-    expect(outcomes(await ask(send))).toEqual(['ok']);
+    expect(outcomes(await exchange(send))).toEqual(['ok']);
   });
 
   test('close the WebSocket above 32 MiB unread, after the response to a pending send', async () => {
@@ -232,27 +232,30 @@ test("shares a user's 8 pending filters between HTTP and WebSockets, and frees t
   const { result: overHttp } = (await http(pending)).body;
   onTestFinished(async () => void (await http(rpc('eth_uninstallFilter', [overHttp]))));
   const [first, second] = await Promise.all([connect(), connect()]);
-  const answers = await Promise.all([first.ask(...Array(30).fill(pending)), second.ask(Array(30).fill(pending))]);
+  const answers = await Promise.all([
+    first.exchange(...Array(30).fill(pending)),
+    second.exchange(Array(30).fill(pending)),
+  ]);
   expect(count(answers.flat(2))).toEqual({ ok: 7, too_many_filters: 53 });
   expect(outcomes((await http(pending)).body)).toEqual(['too_many_filters']);
   for (const { socket } of [first, second]) socket.close();
   await until(async () => (await gauge('websockets')) === 0);
-  expect(count(await (await connect()).ask(...Array(8).fill(pending)))).toEqual({ ok: 7, too_many_filters: 1 });
+  expect(count(await (await connect()).exchange(...Array(8).fill(pending)))).toEqual({ ok: 7, too_many_filters: 1 });
 });
 
 test('limits a WebSocket to 256 subscriptions, even with concurrent calls and batches', async () => {
   const subscribe = rpc('eth_subscribe', ['newHeads']);
-  const { ask } = await connect();
-  const answers = (await ask(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))).flat();
+  const { exchange } = await connect();
+  const answers = (await exchange(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))).flat();
   expect(count(answers)).toEqual({ ok: 256, too_many_subscriptions: 344 });
   const unsubscribe = rpc('eth_unsubscribe', [answers.find(({ result }) => result).result]);
-  await ask(unsubscribe, unsubscribe, rpc('eth_unsubscribe', ['0x0']));
-  expect(count(await ask(subscribe, subscribe))).toEqual({ ok: 1, too_many_subscriptions: 1 });
+  await exchange(unsubscribe, unsubscribe, rpc('eth_unsubscribe', ['0x0']));
+  expect(count(await exchange(subscribe, subscribe))).toEqual({ ok: 1, too_many_subscriptions: 1 });
 });
 
 test("limits a user to three quarters of the gateway's 4,096 subscriptions, and frees them on close", async () => {
   const batch = Array(100).fill(rpc('eth_subscribe', ['newHeads']));
-  const subscribe = async (token?: string) => (await (await connect(token)).ask(batch, batch)).flat();
+  const subscribe = async (token?: string) => (await (await connect(token)).exchange(batch, batch)).flat();
   const all = await Promise.all(Array.from({ length: 16 }, () => subscribe()));
   expect(count(all.flat())).toEqual({ ok: 3_072, too_many_subscriptions: 128 });
   expect(count(await subscribe(bob))).toEqual({ ok: 200 });
@@ -263,7 +266,7 @@ test("limits a user to three quarters of the gateway's 4,096 subscriptions, and 
 
 test('refuses criteria above 64 KiB in filters and subscriptions', async () => {
   const criteria = { address: Array(1_500).fill(`0x${'11'.repeat(20)}`) };
-  const answers = await (await connect()).ask(
+  const answers = await (await connect()).exchange(
     rpc('eth_newFilter', [criteria]),
     rpc('eth_subscribe', ['logs', criteria]),
   );

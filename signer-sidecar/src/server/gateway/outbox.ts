@@ -1,6 +1,6 @@
 /** Ordered queue of messages to one WebSocket client. Each stays charged to the memory budget until it is read. */
 import type { WebSocket } from 'ws';
-import { MAX_ANSWER_BYTES } from '../../adapters/geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from '../../adapters/geth/answer-budget.ts';
 import type { Charge, MemoryPool } from '../../base/memory-pool.ts';
 import type { Body } from './dispatch.ts';
 import { IDLE_MS, lengthOf, overdueAt, partsOf, type Reader } from './unread.ts';
@@ -62,7 +62,7 @@ export class Outbox {
   /** @returns `backlog` if the client has too many unread events, `memory` if the memory budget is exhausted */
   event(bytes: Buffer): 'queued' | 'backlog' | 'memory' {
     if (this.#client.readyState !== this.#client.OPEN) return 'queued';
-    if (this.#events.bytes + bytes.length > MAX_ANSWER_BYTES) return 'backlog';
+    if (this.#events.bytes + bytes.length > MAX_RESPONSE_BYTES) return 'backlog';
     if (!this.#events.take(bytes.length + MESSAGE_BYTES)) return 'memory';
     this.#queue(partsOf([bytes]), this.#events, undefined);
     return 'queued';

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
-  beginAndOpen,
+  bootstrapAndOpenSession,
   makeIssuer,
   post,
   provider,
@@ -27,7 +27,7 @@ const main = fileURLToPath(new URL('../../main.ts', import.meta.url));
 /** Proxy for a node that never responds to eth_sendRawTransaction while `holding` is set. */
 class HoldingNode {
   readonly server: Server;
-  readonly seen: string[] = [];
+  readonly rawTransactions: string[] = [];
   holding = true;
 
   constructor(target: string) {
@@ -35,7 +35,8 @@ class HoldingNode {
       const chunks: Buffer[] = [];
       for await (const chunk of request) chunks.push(chunk as Buffer);
       const body = Buffer.concat(chunks).toString();
-      for (const [, raw] of body.matchAll(/"eth_sendRawTransaction","params":\["(0x[0-9a-f]+)"/g)) this.seen.push(raw!);
+      for (const [, raw] of body.matchAll(/"eth_sendRawTransaction","params":\["(0x[0-9a-f]+)"/g))
+        this.rawTransactions.push(raw!);
       if (this.holding && body.includes('eth_sendRawTransaction')) return;
       const answer = await fetch(target, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
       response.writeHead(200, { 'content-type': 'application/json' }).end(await answer.text());
@@ -97,7 +98,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     child = spawn(process.execPath, [main, 'door', '--config', configFile], { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (output += chunk));
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
-    session ??= await beginAndOpen(port, pki, bearer, readFileSync(token.pinFile, 'utf8').trim());
+    session ??= await bootstrapAndOpenSession(port, pki, bearer, readFileSync(token.pinFile, 'utf8').trim());
     await until(async () => {
       const reply = await send('eth_signTransaction', fields).catch(() => undefined);
       return reply?.body.result !== undefined;
@@ -111,7 +112,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     await run();
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}` };
     const lost = send('eth_sendTransaction', fields).catch(() => 'cut off');
-    await until(() => node.seen.length > 0);
+    await until(() => node.rawTransactions.length > 0);
     child!.kill('SIGKILL');
     await once(child!, 'exit');
     expect(await lost).toBe('cut off');
@@ -119,7 +120,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     node.holding = false;
     await run();
     await until(async () => (await chain.rpc('eth_getTransactionCount', [fields.from, 'latest'])) === '0x1', 30_000);
-    expect(new Set(node.seen).size).toBe(1);
+    expect(new Set(node.rawTransactions).size).toBe(1);
     const user = provider(port, pki, bearer, session);
     const response = await (await user.getSigner()).sendTransaction({ to: fields.to });
     expect((await response.wait())?.status).toBe(1);
@@ -139,15 +140,15 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
       expect(await response.text()).toBe('');
     }
     const pin = readFileSync(token.pinFile, 'utf8').trim();
-    const seen = [`/proc/${child!.pid}/cmdline`, `/proc/${child!.pid}/environ`].map((file) =>
+    const procFiles = [`/proc/${child!.pid}/cmdline`, `/proc/${child!.pid}/environ`].map((file) =>
       readFileSync(file, 'utf8'),
     );
-    for (const text of seen) expect(text).not.toBe('');
+    for (const text of procFiles) expect(text).not.toBe('');
     child!.kill('SIGTERM');
     const [code] = (await once(child!, 'close')) as [number]; // `close` fires after all output has been read.
     expect(code).toBe(0);
     expect(output).toContain('"stopped"');
-    for (const text of [output, ...seen]) {
+    for (const text of [output, ...procFiles]) {
       expect(text).not.toContain(pin);
       expect(text).not.toContain(bearer);
       expect(text).not.toContain(session);
@@ -161,11 +162,11 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
       [['window', '--config', 'x'], 'subcommand window'],
     ] as const) {
       const bad = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'ignore', 'pipe'] });
-      let said = '';
-      bad.stderr.on('data', (chunk) => (said += chunk));
+      let stderr = '';
+      bad.stderr.on('data', (chunk) => (stderr += chunk));
       const [code] = (await once(bad, 'close')) as [number];
       expect(code).toBe(1);
-      expect(said).toMatch(why);
+      expect(stderr).toMatch(why);
     }
   });
 });

@@ -19,7 +19,7 @@ const signBody = z.strictObject({
     .meta({ description: 'The SHA-256 digest of the report, as 64 lowercase hex digits.' }),
 });
 
-const signedAnswer = z
+const signedResponse = z
   .strictObject({
     statement: z
       .looseObject({ format: z.literal(1), sha256: z.string(), organization: z.string(), time: z.iso.datetime() })
@@ -47,7 +47,7 @@ export function reportRoutes(
       body: signBody,
       summary:
         "Signs a statement of a report's digest, the requester and the time with the service token's key. An audit entry is written first.",
-      answers: { 200: { description: 'The statement and its signature.', body: signedAnswer } },
+      answers: { 200: { description: 'The statement and its signature.', body: signedResponse } },
       async handle({ body, caller }) {
         const signedBy = key.name();
         if (signedBy === undefined)

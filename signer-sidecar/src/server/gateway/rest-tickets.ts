@@ -14,7 +14,7 @@ const ticketQuery = z.strictObject({
   }),
 });
 
-const ticketAnswer = z
+const ticketResponse = z
   .strictObject({
     url: z.string().meta({
       description:
@@ -36,7 +36,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
         'Creates a URL that opens a WebSocket without headers. It allows reads and subscriptions as the caller, but no signing.',
       credentials: ['none', 'session'],
       query: ticketQuery,
-      answers: { 201: { description: 'The ticket was created.', body: ticketAnswer } },
+      answers: { 201: { description: 'The ticket was created.', body: ticketResponse } },
       async handle({ query, caller, host }) {
         const { seconds } = parseQuery(ticketQuery, query);
         const url = URL.parse(`wss://${host}/`);

@@ -1,21 +1,26 @@
 /** REST routes for transfers, transactions and accounts. */
 import { z } from 'zod';
 import {
+  listTransactions,
   type Owner,
   type TransactionView,
   transactionById,
-  transactionsOf,
 } from '../../adapters/store/transaction-views.ts';
 import { databaseError, noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
-import { type RestAnswer, type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { checkNow } from '../../domain/signing/transactions/private-outcomes.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from '../../domain/signing/transfers/outcomes.ts';
 import { receiptOf, whyReverted } from '../../domain/signing/transfers/receipt.ts';
 import { revertText } from '../../domain/signing/transfers/revert.ts';
-import { type TransferBody, transfer, transferAnswer, transferBody } from '../../domain/signing/transfers/transfer.ts';
+import {
+  type TransferBody,
+  transfer,
+  transferBody,
+  transferResponse,
+} from '../../domain/signing/transfers/transfer.ts';
 import { parseQuery } from './rest.ts';
 
 const DEFAULT_PAGE = 50;
@@ -28,7 +33,7 @@ const idempotencyKey = z.string().max(200).optional().meta({
     'Makes the request safe to retry: requests with the same key and body result in one transfer. 1 to 200 visible ASCII characters.',
 });
 
-const transactionAnswer = z
+const transactionResponse = z
   .strictObject({
     id: z.uuid(),
     hash: z.string(),
@@ -82,9 +87,9 @@ const listQuery = z.strictObject({
     }),
 });
 
-const listAnswer = z
+const listResponse = z
   .strictObject({
-    transactions: z.array(transactionAnswer),
+    transactions: z.array(transactionResponse),
     next: z
       .uuid()
       .optional()
@@ -92,7 +97,7 @@ const listAnswer = z
   })
   .meta({ id: 'Transactions' });
 
-const accountsAnswer = z
+const accountsResponse = z
   .strictObject({
     chainId: z.int(),
     accounts: z.array(z.strictObject({ name: z.string(), address: z.string() })),
@@ -112,8 +117,8 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       headers: z.object({ 'Idempotency-Key': idempotencyKey }),
       body: transferBody,
       answers: {
-        200: { description: 'The transaction was mined and the funds were transferred.', body: transferAnswer },
-        202: { description: 'The transaction was signed and sent, but is not mined yet.', body: transferAnswer },
+        200: { description: 'The transaction was mined and the funds were transferred.', body: transferResponse },
+        202: { description: 'The transaction was signed and sent, but is not mined yet.', body: transferResponse },
       },
       async handle({ body, caller }) {
         const answer = await transfer(context, body, caller);
@@ -127,8 +132,8 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       scope: 'rpc://eth_getTransactionByHash',
       summary: `Returns one of the caller's transactions by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
       params: z.object({ id: z.string().meta({ description: "The transaction's id or hash." }) }),
-      answers: { 200: { description: 'The transaction.', body: transactionAnswer } },
-      handle: (request) => oneTransaction(context, request),
+      answers: { 200: { description: 'The transaction.', body: transactionResponse } },
+      handle: (request) => getTransaction(context, request),
     }),
     route({
       method: 'GET',
@@ -136,15 +141,15 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       scope: 'rpc://eth_getTransactionByHash',
       summary: "Lists the caller's transactions, newest first.",
       query: listQuery,
-      answers: { 200: { description: 'One page of transactions.', body: listAnswer } },
-      handle: (request) => listOfTransactions(context, request),
+      answers: { 200: { description: 'One page of transactions.', body: listResponse } },
+      handle: (request) => transactionListRoute(context, request),
     }),
     route({
       method: 'GET',
       path: '/v1/accounts',
       scope: 'rpc://eth_accounts',
       summary: "Lists the signer's accounts.",
-      answers: { 200: { description: 'The chain ID and the accounts.', body: accountsAnswer } },
+      answers: { 200: { description: 'The chain ID and the accounts.', body: accountsResponse } },
       async handle() {
         const accounts = context.accounts.list().map(({ name, address }) => ({ name, address }));
         return { status: 200, body: { chainId: context.chainConfig.chainId, accounts } };
@@ -155,8 +160,8 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
 
 const isAdministrator = ({ scopes }: Identity) => scopes.has(ADMIN_SCOPE);
 
-async function oneTransaction(context: SignerContext, { params, caller }: RestRequest): Promise<RestAnswer> {
-  const found = await asked(() => transactionById(context.store, params.id!));
+async function getTransaction(context: SignerContext, { params, caller }: RestRequest): Promise<RestResponse> {
+  const found = await withDatabaseErrors(() => transactionById(context.store, params.id!));
   // Another user's transaction is indistinguishable from one that does not exist.
   if (found === undefined || !(isAdministrator(caller.identity) || owns(caller.identity, found.owner))) {
     throw noSuchTransaction();
@@ -164,11 +169,11 @@ async function oneTransaction(context: SignerContext, { params, caller }: RestRe
   const { store, state } = context;
   let { transaction } = found;
   if (transaction.private && transaction.state === 'mined') {
-    const { unchecked, cause } = await asked(() => checkNow(store, state, [transaction]));
+    const { unchecked, cause } = await withDatabaseErrors(() => checkNow(store, state, [transaction]));
     if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
-    transaction = (await asked(() => transactionById(store, transaction.id)))!.transaction;
+    transaction = (await withDatabaseErrors(() => transactionById(store, transaction.id)))!.transaction;
   }
-  const outcomes = await asked(() => transferOutcomes(context, [transaction]));
+  const outcomes = await withDatabaseErrors(() => transferOutcomes(context, [transaction]));
   return { status: 200, body: { ...(await withRevert(context, transaction)), ...outcomes.get(transaction.id) } };
 }
 
@@ -181,34 +186,34 @@ async function withRevert({ chain }: SignerContext, transaction: TransactionView
   const { hash, receipt } = transaction;
   if (receipt?.status !== 'reverted' || transaction.private) return transaction;
   try {
-    const seen = await receiptOf(chain, hash);
-    if (seen === undefined) return transaction;
-    const revert = await whyReverted(chain, hash, seen);
+    const minedReceipt = await receiptOf(chain, hash);
+    if (minedReceipt === undefined) return transaction;
+    const revert = await whyReverted(chain, hash, minedReceipt);
     return { ...transaction, revert: { ...revert, text: revertText(revert) } };
   } catch {
     return transaction;
   }
 }
 
-async function listOfTransactions(context: SignerContext, { query, caller }: RestRequest): Promise<RestAnswer> {
+async function transactionListRoute(context: SignerContext, { query, caller }: RestRequest): Promise<RestResponse> {
   const { state, limit, before, all } = parseQuery(listQuery, query);
   const owner = all === 'true' && isAdministrator(caller.identity) ? undefined : caller.identity;
-  const read = () => asked(() => transactionsOf(context.store, owner, { limit, before, state }));
+  const read = () => withDatabaseErrors(() => listTransactions(context.store, owner, { limit, before, state }));
   let transactions = await read();
   if (transactions.some((one) => one.private && one.state === 'mined')) {
-    const { unchecked } = await asked(() => checkNow(context.store, context.state, transactions));
+    const { unchecked } = await withDatabaseErrors(() => checkNow(context.store, context.state, transactions));
     const isUnchecked = new Set(unchecked.map(({ id }) => id));
     transactions = (await read()).map(({ receipt, ...rest }) =>
       receipt === undefined || isUnchecked.has(rest.id) ? rest : { ...rest, receipt },
     );
   }
   const next = transactions.length === limit ? transactions.at(-1)!.id : undefined;
-  const outcomes = await asked(() => transferOutcomes(context, transactions));
+  const outcomes = await withDatabaseErrors(() => transferOutcomes(context, transactions));
   const listed = transactions.map((transaction) => ({ ...transaction, ...outcomes.get(transaction.id) }));
   return { status: 200, body: { transactions: listed, ...(next === undefined ? {} : { next }) } };
 }
 
-async function asked<T>(work: () => Promise<T>): Promise<T> {
+async function withDatabaseErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
-import { faultText } from '../../base/faults.ts';
+import { describeIssue } from '../../base/faults.ts';
 import { checkJson } from '../../base/json-text.ts';
 import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
 
@@ -76,7 +76,7 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues.map((issue) => ({
     field: issue.path.join('.') || '(body)',
-    message: faultText(issue),
+    message: describeIssue(issue),
   }));
   const all = faults.map(({ field, message }) => `${field}: ${message}`).join('; ');
   throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the listed fields and send the request again.' });
@@ -87,7 +87,7 @@ export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: UR
   const parsed = schema.safeParse(Object.fromEntries(query));
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues
-    .map((issue) => `${issue.path.join('.') || 'query'}: ${faultText(issue)}`)
+    .map((issue) => `${issue.path.join('.') || 'query'}: ${describeIssue(issue)}`)
     .join('; ');
   throw invalidParams(faults.slice(0, 500), { action: 'Correct the listed query parameters.' });
 }

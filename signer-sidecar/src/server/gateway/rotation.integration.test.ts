@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
-import { type Authority, createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa } from '@quorum-operator/common/formats/x509.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -16,25 +16,25 @@ import {
   testConfig,
   until,
 } from '../../../test/gateway/door-fixture.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 
 let pki: TestPki;
 let chain: TestChain;
-let door: RunningDoor;
+let gateway: RunningGateway;
 let bearer: string;
-let fresh: Authority;
+let fresh: Ca;
 
 beforeAll(async () => {
   [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
   const issuer = await makeIssuer();
   bearer = await issuer.token('alice', 'rpc://eth_*');
-  fresh = await createAuthority({ commonName: 'organization', unit: 'since now', now: new Date(), days: 2 });
+  fresh = await createCa({ commonName: 'organization', unit: 'since now', now: new Date(), days: 2 });
   const config = testConfig(pki, { issuers: issuer.config, upstream: { http: chain.url } });
-  door = await startDoor(config, pino({ level: 'silent' }), { tlsPollMs: 200 });
+  gateway = await startGateway(config, pino({ level: 'silent' }), { tlsPollMs: 200 });
 });
 
 afterAll(async () => {
-  await door?.stop();
+  await gateway?.stop();
   await chain?.stop();
   pki?.remove();
 });
@@ -45,19 +45,22 @@ function put(name: string, text: string): void {
   renameSync(pki.file(`${name}.new`), pki.file(name));
 }
 
-async function putLeaf(authority: Authority): Promise<void> {
-  const { certificatePem, keyPem } = await pki.issue(authority, nodeUri('node'));
+async function putLeaf(issuingCa: Ca): Promise<void> {
+  const { certificatePem, keyPem } = await pki.issue(issuingCa, nodeUri('node'));
   put('tls.key', keyPem);
   put('tls.crt', certificatePem);
 }
 
 /** Returns the serial number of the certificate on a new connection, or undefined if `ca` did not issue it. */
-function shown(ca: string): Promise<string | undefined> {
+function servedSerial(ca: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket: TLSSocket = connect({ host: '127.0.0.1', port: door.ports.door, servername: 'localhost', ca }, () => {
-      resolve(socket.getPeerCertificate().serialNumber);
-      socket.destroy();
-    });
+    const socket: TLSSocket = connect(
+      { host: '127.0.0.1', port: gateway.ports.door, servername: 'localhost', ca },
+      () => {
+        resolve(socket.getPeerCertificate().serialNumber);
+        socket.destroy();
+      },
+    );
     socket.on('error', () => resolve(undefined));
   });
 }
@@ -79,7 +82,7 @@ class BusyClient {
   async #run(): Promise<void> {
     while (!this.#stopped) {
       try {
-        const reply = await post(door.ports.door, pki, rpc('eth_blockNumber'), { token: bearer, agent: this.agent });
+        const reply = await post(gateway.ports.door, pki, rpc('eth_blockNumber'), { token: bearer, agent: this.agent });
         if (reply.status !== 200 || reply.body.result === undefined) this.failures.push(reply.text);
         for (const sockets of Object.values(this.agent.freeSockets))
           for (const socket of sockets ?? []) this.sockets.add(socket);
@@ -109,10 +112,10 @@ describe('rotation under a busy keep-alive client', () => {
     const client = new BusyClient();
     await client.more();
     for (let i = 0; i < 3; i += 1) {
-      const before = await shown(pki.organization.certificatePem);
+      const before = await servedSerial(pki.organization.certificatePem);
       await putLeaf(pki.organization);
-      await until(async () => (await shown(pki.organization.certificatePem)) !== before);
-      expect(await shown(pki.organization.certificatePem)).toBeDefined();
+      await until(async () => (await servedSerial(pki.organization.certificatePem)) !== before);
+      expect(await servedSerial(pki.organization.certificatePem)).toBeDefined();
       await client.more();
     }
     await client.stop();
@@ -125,12 +128,12 @@ describe('rotation under a busy keep-alive client', () => {
     const old = pki.organization;
     const both = `${fresh.certificatePem}${old.certificatePem}`;
     const [oldCaller, newCaller] = await Promise.all(
-      [old, fresh].map((authority) => pki.issue(authority, nodeUri('node'))),
+      [old, fresh].map((issuingCa) => pki.issue(issuingCa, nodeUri('node'))),
     );
     // Whether the gateway accepts a client certificate. A 403 still means that it was authenticated.
     const known = async (client: typeof oldCaller, ca: string) => {
       const trusting = Object.assign(Object.create(pki), { organization: { certificatePem: ca } }) as TestPki;
-      const reply = await post(door.ports.door, trusting, rpc('eth_blockNumber'), { client: client! });
+      const reply = await post(gateway.ports.door, trusting, rpc('eth_blockNumber'), { client: client! });
       return reply.status !== 401;
     };
     const client = new BusyClient();
@@ -144,7 +147,7 @@ describe('rotation under a busy keep-alive client', () => {
     await client.more();
 
     await putLeaf(fresh);
-    await until(async () => (await shown(fresh.certificatePem)) !== undefined);
+    await until(async () => (await servedSerial(fresh.certificatePem)) !== undefined);
     expect(await known(oldCaller, both)).toBe(true);
     expect(await known(newCaller, both)).toBe(true);
     await client.more();

@@ -21,7 +21,7 @@ interface Receiver {
 }
 
 /** Terminates a socket that misses a ping, because a host that dies or hangs does not close its connections. */
-export function watch(socket: WebSocket, pingMs: number): void {
+export function terminateIfSilent(socket: WebSocket, pingMs: number): void {
   let alive = true;
   const timer = setInterval(() => {
     if (!alive) {
@@ -45,7 +45,7 @@ export class ClientSubscriptions {
   readonly #atParty: Subscriptions;
   readonly #idsAtParty = new Set<unknown>();
   readonly #ids = new Set<unknown>();
-  readonly #places: InFlight;
+  readonly #slots: InFlight;
   readonly #user: string | undefined;
   #toParty: (() => WebSocket) | undefined;
   /** Subscriptions that the node has not confirmed yet. */
@@ -56,9 +56,9 @@ export class ClientSubscriptions {
   constructor(
     toFirst: () => WebSocket,
     create: (open: () => WebSocket) => Subscriptions,
-    limit: { places: InFlight; user: string | undefined },
+    limit: { slots: InFlight; user: string | undefined },
   ) {
-    this.#places = limit.places;
+    this.#slots = limit.slots;
     this.#user = limit.user;
     this.#atFirst = create(toFirst);
     this.#atParty = create(() => this.#toParty!());
@@ -69,7 +69,7 @@ export class ClientSubscriptions {
     if (call.method === 'eth_subscribe') return this.#subscribe(call, toParty);
     const response = await this.#route(call, toParty);
     const isEnded = call.method === 'eth_unsubscribe' && 'result' in response && response.result === true;
-    if (isEnded && this.#ids.delete((call.params as unknown[])[0])) this.#places.leave(this.#user);
+    if (isEnded && this.#ids.delete((call.params as unknown[])[0])) this.#slots.leave(this.#user);
     return response;
   }
 
@@ -82,12 +82,12 @@ export class ClientSubscriptions {
       });
     }
     if (this.#ids.size + this.#requested >= perWebSocket) throw tooManySubscriptions('WebSocket', perWebSocket);
-    if (!this.#places.enter(this.#user)) throw tooManySubscriptions('gateway', this.#places.limit);
+    if (!this.#slots.enter(this.#user)) throw tooManySubscriptions('gateway', this.#slots.limit);
     this.#requested += 1;
     const response = await this.#route(call, toParty);
     this.#requested -= 1;
     if ('result' in response && !this.#closed && !this.#ids.has(response.result)) this.#ids.add(response.result);
-    else this.#places.leave(this.#user);
+    else this.#slots.leave(this.#user);
     return response;
   }
 
@@ -106,7 +106,7 @@ export class ClientSubscriptions {
 
   close(): void {
     this.#closed = true;
-    for (const _ of this.#ids) this.#places.leave(this.#user);
+    for (const _ of this.#ids) this.#slots.leave(this.#user);
     this.#ids.clear();
     this.#atFirst.close();
     this.#atParty.close();
@@ -138,13 +138,13 @@ export class Subscriptions {
       const socket = await this.#socket;
       // A closing WebSocket silently drops what is sent to it.
       if (socket.readyState !== WebSocket.OPEN) throw new Error('closed');
-      return { ...(await this.#ask(socket, call)), id: call.id };
+      return { ...(await this.#request(socket, call)), id: call.id };
     } catch (error) {
       return failure(call.id, upstreamUnavailable(error));
     }
   }
 
-  async #ask(socket: WebSocket, { method, params }: RpcCall): Promise<RpcResponse> {
+  async #request(socket: WebSocket, { method, params }: RpcCall): Promise<RpcResponse> {
     this.#next += 1;
     const id = this.#next;
     const { promise, resolve } = Promise.withResolvers<RpcResponse>();
@@ -171,7 +171,7 @@ export class Subscriptions {
     );
     socket.on('open', () => {
       opened = true;
-      watch(socket, this.#pingMs);
+      terminateIfSilent(socket, this.#pingMs);
       if (this.#closed) socket.close();
       resolve(socket);
     });

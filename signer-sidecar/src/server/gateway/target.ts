@@ -20,9 +20,9 @@ export function isRest(request: IncomingMessage): boolean {
 
 /** Returns the JSON-RPC dialect of the request's path, or undefined if it is not a JSON-RPC path. */
 export function dialectOf(request: IncomingMessage): Dialect | undefined {
-  const asked = path(request);
-  if (asked === '/') return 'gateway';
-  return asked === GETH_PATH || asked === `${GETH_PATH}/` ? 'geth' : undefined;
+  const requestPath = path(request);
+  if (requestPath === '/') return 'gateway';
+  return requestPath === GETH_PATH || requestPath === `${GETH_PATH}/` ? 'geth' : undefined;
 }
 
 /** Checks the path and method of a JSON-RPC request. @throws RpcError 404, 405 */

@@ -25,14 +25,14 @@ import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
 import { deleteUser, insertUser, setUser } from '../../domain/credentials/rows.ts';
 import { deleteSessions, insertSession } from '../../domain/credentials/session-rows.ts';
-import { type RunningDoor, startDoor } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/door.ts';
 import { Authenticator } from './authenticate.ts';
 import { Tickets } from './tickets.ts';
 import { TokenVerifier } from './tokens.ts';
 
 const READS = 'rpc://eth_* rpc://net_*';
 const hsm = new MemoryHsm(92_000);
-const authorities = getCACertificates('default');
+const defaultCas = getCACertificates('default');
 const logged: string[] = [];
 const log = createLogger('trace', 'door', { write: (line) => logged.push(line) });
 
@@ -40,13 +40,13 @@ let pki: TestPki;
 let chain: TestChain;
 let token: TokenMaker;
 let store: EmbeddedStore;
-let doors: RunningDoor[];
+let gateways: RunningGateway[];
 
 beforeAll(async () => {
   const issuer = await makeIssuer();
   token = issuer.token;
   [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
-  setDefaultCACertificates([...authorities, pki.organization.certificatePem]);
+  setDefaultCACertificates([...defaultCas, pki.organization.certificatePem]);
   store = new EmbeddedStore('memory://', log);
   await store.whenReady();
   const start = (name: string, signing = true) => {
@@ -60,33 +60,33 @@ beforeAll(async () => {
           }
         : {}),
     });
-    return startDoor(
+    return startGateway(
       config,
       log,
       signing ? { hsm, store, ledger: false, checkpoints: noCheckpoints } : { ledger: false },
     );
   };
-  doors = [await start('one'), await start('two'), await start('without-signer', false)];
+  gateways = [await start('one'), await start('two'), await start('without-signer', false)];
 });
 afterAll(async () => {
-  for (const door of doors ?? []) await door.stop();
-  setDefaultCACertificates(authorities);
+  for (const gateway of gateways ?? []) await gateway.stop();
+  setDefaultCACertificates(defaultCas);
   await chain?.stop();
   pki?.remove();
 });
 
-const port = (door = 0) => doors[door]!.ports.door;
-const ask = (method: string, bearer: string, query = '', headers: Record<string, string> = {}) =>
+const port = (gateway = 0) => gateways[gateway]!.ports.door;
+const requestTickets = (method: string, bearer: string, query = '', headers: Record<string, string> = {}) =>
   post(port(), pki, '', { method, path: `/v1/websocket-tickets${query}`, token: bearer, headers });
 
 async function ticketFor(bearer: string, query = '', headers: Record<string, string> = {}) {
-  const { status, body } = await ask('POST', bearer, query, headers);
+  const { status, body } = await requestTickets('POST', bearer, query, headers);
   expect(status).toBe(201);
   return { url: body.url as string, expiresAt: Date.parse(body.expiresAt) };
 }
 
 /** The JWT, session ID and user ID that a ticket was issued for. */
-interface Made {
+interface TicketOrigin {
   bearer: string;
   session: string;
   user: string;
@@ -121,7 +121,7 @@ async function refusal(url: string): Promise<{ status: number; text: string }> {
 }
 
 /** TCP proxy to a gateway that can cut its connections. */
-class Line {
+class TcpProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   accepted = 0;
@@ -156,9 +156,9 @@ class Line {
 }
 
 describe('unmodified viem', () => {
-  test.each([0, 1])('receives new heads through gateway %i, and again after its connection is cut', async (door) => {
+  test.each([0, 1])('receives new heads through gateway %i, and again after its connection is cut', async (gateway) => {
     const { url } = await ticketFor(await token('alice', READS));
-    const line = new Line(port(door));
+    const line = new TcpProxy(port(gateway));
     const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
     const client = createPublicClient({ transport });
     const heads: bigint[] = [];
@@ -195,10 +195,10 @@ describe('unmodified viem', () => {
 
 describe('ticket revocation', () => {
   test.each([
-    ['the user revokes the ticket', false, ({ bearer }: Made) => ask('DELETE', bearer)],
-    ["the ticket's session is closed", true, ({ session }: Made) => deleteSessions(store, 'id', session)],
-    ['the user is disabled', false, ({ user }: Made) => setUser(store, user, 'user', 'disabled')],
-    ['the user is deleted', false, ({ user }: Made) => deleteUser(store, user)],
+    ['the user revokes the ticket', false, ({ bearer }: TicketOrigin) => requestTickets('DELETE', bearer)],
+    ["the ticket's session is closed", true, ({ session }: TicketOrigin) => deleteSessions(store, 'id', session)],
+    ['the user is disabled', false, ({ user }: TicketOrigin) => setUser(store, user, 'user', 'disabled')],
+    ['the user is deleted', false, ({ user }: TicketOrigin) => deleteUser(store, user)],
   ])('closes the WebSockets at every gateway when %s', async (_, showsSession, end) => {
     const [user, session, subject, secret] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
     await store.query("INSERT INTO organizations (name, key_version) VALUES ('alpha', 1) ON CONFLICT DO NOTHING");
@@ -208,14 +208,14 @@ describe('ticket revocation', () => {
     const sealed = { keyVersion: 1, credentialVersion: 1, sealed: '', resealing: '' };
     await insertSession(store, secretHash('session', secret), { id: session, user: who, expiresAt, ...sealed }, 'one');
     const bearer = await token(subject, READS);
-    const made = await ticketFor(bearer, '', showsSession ? { 'quorum-session': secret } : {});
-    if (showsSession) expect(made.expiresAt).toBe(expiresAt);
-    const sockets = [await open(made.url), await open(at(made.url, port(1)))];
+    const issued = await ticketFor(bearer, '', showsSession ? { 'quorum-session': secret } : {});
+    if (showsSession) expect(issued.expiresAt).toBe(expiresAt);
+    const sockets = [await open(issued.url), await open(at(issued.url, port(1)))];
     const other = await open((await ticketFor(await token('bob', READS))).url);
     const closed = sockets.map((socket) => once(socket, 'close'));
     await end({ bearer, session, user });
     for (const [code] of await Promise.all(closed)) expect(code).toBe(1008);
-    expect((await refusal(made.url)).status).toBe(401);
+    expect((await refusal(issued.url)).status).toBe(401);
     expect((await call(other, 'eth_chainId')).result).toBe('0x1450a');
     other.close();
   });
@@ -223,12 +223,14 @@ describe('ticket revocation', () => {
   test('issues no ticket to a disabled user or with an invalid session', async () => {
     const [id, subject] = [randomUUID(), randomUUID()];
     await insertUser(store, { organization: 'alpha', id, issuer: ISSUER, subject, role: 'user' }, 'disabled');
-    expect(await ask('POST', await token(subject, READS))).toMatchObject({
+    expect(await requestTickets('POST', await token(subject, READS))).toMatchObject({
       status: 403,
       body: { reason: 'user_disabled' },
     });
-    const stranger = await ask('POST', await token('bob', READS), '', { 'quorum-session': randomUUID() });
-    expect(stranger).toMatchObject({ status: 401, body: { reason: 'session_invalid' } });
+    const invalidSession = await requestTickets('POST', await token('bob', READS), '', {
+      'quorum-session': randomUUID(),
+    });
+    expect(invalidSession).toMatchObject({ status: 401, body: { reason: 'session_invalid' } });
   });
 });
 
@@ -279,19 +281,19 @@ describe('ticket restrictions', () => {
     const client = await pki.issue(pki.organization, 'quorum-operator://demo/alpha/node/x');
     const path = '/v1/websocket-tickets';
     expect((await post(port(), pki, '', { path, client })).body).toMatchObject({ reason: 'missing_token' });
-    expect((await ask('POST', await token('dave', 'rpc://eth_call'))).body).toMatchObject({
+    expect((await requestTickets('POST', await token('dave', 'rpc://eth_call'))).body).toMatchObject({
       reason: 'missing_scope',
       scope: 'rpc://eth_subscribe',
     });
-    expect((await ask('POST', await token('dave', READS), '?seconds=100000')).status).toBe(400);
+    expect((await requestTickets('POST', await token('dave', READS), '?seconds=100000')).status).toBe(400);
   });
 
   test('limits a user to 100 tickets', async () => {
     const bearer = await token('erin', READS);
-    for (let count = 0; count < 100; count += 1) expect((await ask('POST', bearer)).status).toBe(201);
-    expect(await ask('POST', bearer)).toMatchObject({ status: 429, body: { reason: 'too_many_tickets' } });
-    expect((await ask('DELETE', bearer)).status).toBe(204);
-    expect((await ask('POST', bearer)).status).toBe(201);
+    for (let count = 0; count < 100; count += 1) expect((await requestTickets('POST', bearer)).status).toBe(201);
+    expect(await requestTickets('POST', bearer)).toMatchObject({ status: 429, body: { reason: 'too_many_tickets' } });
+    expect((await requestTickets('DELETE', bearer)).status).toBe(204);
+    expect((await requestTickets('POST', bearer)).status).toBe(201);
   });
 });
 
@@ -313,12 +315,12 @@ test('keeps a ticket out of logs, metrics, refusals and the database', async () 
   expect(refusals[3].headers['referrer-policy']).toBe('no-referrer');
   const rows = await store.query('SELECT t::text FROM websocket_tickets AS t');
   expect(rows.length).toBeGreaterThan(0);
-  const metrics = await Promise.all(doors.map((door) => door.metrics.registry.metrics()));
+  const metrics = await Promise.all(gateways.map((gateway) => gateway.metrics.registry.metrics()));
   expect(logged).not.toEqual([]);
   expect(metrics).not.toContain('');
-  const seen = JSON.stringify([logged, refusals.map(({ text }) => text), rows, metrics]);
-  expect(seen).toContain('invalid_ticket');
-  expect(seen).not.toContain(ticket);
+  const searched = JSON.stringify([logged, refusals.map(({ text }) => text), rows, metrics]);
+  expect(searched).toContain('invalid_ticket');
+  expect(searched).not.toContain(ticket);
 });
 
 test('refuses an unknown ticket with an explanation', async () => {
@@ -336,9 +338,9 @@ test('refuses an unknown ticket with an explanation', async () => {
 });
 
 test('stops querying the database for an address with too many invalid tickets', async () => {
-  let looks = 0;
+  let lookups = 0;
   const query = async () => {
-    looks += 1;
+    lookups += 1;
     return [];
   };
   const { node } = testConfig(pki, {});
@@ -350,8 +352,8 @@ test('stops querying the database for an address with too many invalid tickets',
     Array.from({ length: 400 }, () => authenticator.identify(request as never).catch(({ httpStatus }) => httpStatus)),
   );
   expect(new Set(refusals)).toEqual(new Set([401, 429]));
-  expect(looks).toBe(refusals.filter((status) => status === 401).length);
-  expect(looks).toBeLessThan(200);
+  expect(lookups).toBe(refusals.filter((status) => status === 401).length);
+  expect(lookups).toBeLessThan(200);
   expect(authenticator.bans.isBanned('192.0.2.1')).toBe(true);
 });
 

@@ -31,7 +31,7 @@ interface Opened {
   end(): void;
 }
 
-const GOOD = `FROM websocket_tickets t
+const VALID_TICKETS = `FROM websocket_tickets t
   LEFT JOIN users u ON u.organization = t.organization AND u.issuer = t.issuer AND u.subject = t.subject
   WHERE t.organization = $1 AND t.ticket_hash = ANY($2::text[]) AND u.state IS DISTINCT FROM 'disabled'`;
 
@@ -44,8 +44,8 @@ export class Tickets {
 
   constructor(store: Queries, organization: string) {
     this.#queries = {
-      query: <Row extends object>(...asked: Parameters<Queries['query']>) =>
-        store.query<Row>(...asked).catch((error) => {
+      query: <Row extends object>(...args: Parameters<Queries['query']>) =>
+        store.query<Row>(...args).catch((error) => {
           throw databaseError(error);
         }),
     };
@@ -77,7 +77,7 @@ export class Tickets {
     const ticket = randomBytes(32).toString('base64url');
     const expiresAt = Math.min(now + seconds * 1000, identity.expiresAt, session?.expiresAt ?? Number.MAX_SAFE_INTEGER);
     await queries.query('DELETE FROM websocket_tickets WHERE expires_ms <= $1', [now]);
-    const made = await queries.query(
+    const inserted = await queries.query(
       `INSERT INTO websocket_tickets
          (ticket_hash, organization, issuer, subject, scopes, user_id, session_id, expires_ms)
        SELECT $1::text, $2::text, $3::text, $4::text, $5::text, $6::uuid, $7::uuid, $8::bigint WHERE $9::int > (
@@ -95,7 +95,7 @@ export class Tickets {
         MAX_TICKETS,
       ],
     );
-    if (made.length === 0) throw tooManyTickets(MAX_TICKETS);
+    if (inserted.length === 0) throw tooManyTickets(MAX_TICKETS);
     return { ticket, expiresAt };
   }
 
@@ -112,7 +112,7 @@ export class Tickets {
   async identify(ticket: string): Promise<Identity> {
     const hash = secretHash('websocket-ticket', ticket);
     const [row] = await this.#queries.query<TicketColumns>(
-      `SELECT t.issuer, t.subject, t.scopes, t.expires_ms ${GOOD}`,
+      `SELECT t.issuer, t.subject, t.scopes, t.expires_ms ${VALID_TICKETS}`,
       [this.#organization, [hash]],
     );
     const expiresAt = Number(row?.expires_ms ?? 0);
@@ -149,7 +149,7 @@ export class Tickets {
     const opened = [...this.#opened];
     if (opened.length === 0) return;
     const hashes = new Set(opened.map(({ ticket }) => ticket));
-    const rows = await this.#queries.query<{ ticket_hash: string }>(`SELECT t.ticket_hash ${GOOD}`, [
+    const rows = await this.#queries.query<{ ticket_hash: string }>(`SELECT t.ticket_hash ${VALID_TICKETS}`, [
       this.#organization,
       [...hashes],
     ]);

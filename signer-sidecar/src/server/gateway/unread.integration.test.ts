@@ -5,7 +5,7 @@ import { pino } from 'pino';
 import { afterEach, expect, test } from 'vitest';
 import { until } from '../../../test/gateway/door-fixture.ts';
 import { CLIENT_GRACE_MS, MemoryPool } from '../../base/memory-pool.ts';
-import { IDLE_MS, overdueAt, partsOf, UnreadAnswers } from './unread.ts';
+import { IDLE_MS, overdueAt, partsOf, UnreadResponses } from './unread.ts';
 
 const MIB = 1024 * 1024;
 const log = pino({ level: 'silent' });
@@ -18,7 +18,7 @@ let laterMs: number;
 async function serve({ idleMs, hasSent = false }: { idleMs?: number; hasSent?: boolean }): Promise<void> {
   laterMs = 0;
   pool = new MemoryPool({ limit: 64 * MIB, reserve: 0, now: () => performance.now() + laterMs });
-  const unread = new UnreadAnswers(pool, log, idleMs);
+  const unread = new UnreadResponses(pool, log, idleMs);
   server = createServer(({ url: user }, response) =>
     unread.send(response, partsOf([Buffer.alloc(30 * MIB, 'x')]), { user, hasSent }),
   );
@@ -33,7 +33,7 @@ afterEach(() => {
  * Requests a response and leaves its body unread.
  * @returns a function that reads the body, pausing after every 3 MiB, and returns the bytes received
  */
-async function ask(user: string): Promise<(pauseMs?: number) => Promise<number>> {
+async function startResponse(user: string): Promise<(pauseMs?: number) => Promise<number>> {
   const request = get({ port: (server.address() as AddressInfo).port, path: `/${user}`, agent: false });
   const [response] = (await once(request, 'response')) as [IncomingMessage];
   return async (pauseMs = 0) => {
@@ -54,7 +54,7 @@ async function ask(user: string): Promise<(pauseMs?: number) => Promise<number>>
 
 test('disconnects a client that does not read, and completes the response to a slow reader', async () => {
   await serve({ idleMs: 1_000 });
-  const [idle, slow] = await Promise.all([ask('mallory'), ask('alice')]);
+  const [idle, slow] = await Promise.all([startResponse('mallory'), startResponse('alice')]);
   expect(await slow(300)).toBe(30 * MIB);
   expect(await idle()).toBeLessThan(30 * MIB);
 });
@@ -64,7 +64,7 @@ test.each([
   ['a send', true, IDLE_MS],
 ])('evicts the unread response to %s for another user only after its grace period', async (_, hasSent, graceMs) => {
   await serve({ hasSent });
-  const stalled = await ask('mallory');
+  const stalled = await startResponse('mallory');
   const alice = pool.open('/alice');
   laterMs = graceMs - CLIENT_GRACE_MS;
   expect([pool.bytes, alice.take(40 * MIB)]).toEqual([30 * MIB, false]);
@@ -80,7 +80,7 @@ test('treats a client that keeps reading as overdue only after a minute', () => 
 
 test("releases a response's memory when it is read or its client disconnects", async () => {
   await serve({});
-  const [read] = await Promise.all([ask('alice'), ask('bob')]);
+  const [read] = await Promise.all([startResponse('alice'), startResponse('bob')]);
   expect(await read()).toBe(30 * MIB);
   await until(() => pool.bytes === 30 * MIB);
   server.closeAllConnections();

@@ -32,7 +32,7 @@ export function overdueAt({ hasSent }: Reader, queuedAt: number, readAt: number)
   return Math.min(Math.max(queuedAt, readAt) + graceMs, queuedAt + PERIODS * graceMs);
 }
 
-export class UnreadAnswers {
+export class UnreadResponses {
   readonly #bySocket = new WeakMap<Socket, Set<Charge>>();
   readonly #pool: MemoryPool;
   readonly #log: Logger;

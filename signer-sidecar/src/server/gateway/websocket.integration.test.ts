@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { rpc, until } from '../../../test/gateway/door-fixture.ts';
-import { answerMemory } from '../../adapters/geth/answer-budget.ts';
+import { responseMemory } from '../../adapters/geth/answer-budget.ts';
 import { InFlight } from '../../base/limits.ts';
 import { Scopes } from '../../base/scopes.ts';
 import { bodyMemory } from './request-body.ts';
@@ -25,7 +25,7 @@ let underWay: number;
 let open: boolean;
 
 const url = (server: WebSocketServer) => `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
-const ask = (id: number) => client.send(JSON.stringify(rpc('eth_subscribe', ['newHeads'], id)));
+const subscribe = (id: number) => client.send(JSON.stringify(rpc('eth_subscribe', ['newHeads'], id)));
 const answered = async () => JSON.parse(String((await once(client, 'message'))[0]));
 
 async function connect(times: { answerMs?: number; pingMs?: number } = {}, withdrawn?: AbortSignal): Promise<void> {
@@ -37,7 +37,7 @@ async function connect(times: { answerMs?: number; pingMs?: number } = {}, withd
     client: accepted,
     socket: request.socket,
     reader: { user: 's', hasSent: false },
-    shared: { bodies: bodyMemory(), answers: answerMemory, subscriptions: new InFlight(100) },
+    shared: { bodies: bodyMemory(), answers: responseMemory, subscriptions: new InFlight(100) },
     identity: {
       kind: 'token',
       issuer: 'i',
@@ -96,31 +96,31 @@ test("closes a WebSocket when its token's key is withdrawn", async () => {
 
 test('leaves no call pending when a client keeps sending after the node is gone', async () => {
   await connect();
-  ask(1);
+  subscribe(1);
   expect(await answered()).toEqual({ jsonrpc: '2.0', id: 1, result: '0x1' });
   client.pause(); // The client does not see the close frame.
   atNode[0]!.terminate();
   await until(() => accepted.readyState !== WebSocket.OPEN);
-  for (let id = 2; id < 20; id += 1) ask(id);
+  for (let id = 2; id < 20; id += 1) subscribe(id);
   await until(() => !open);
   expect(underWay).toBe(0);
 });
 
 test("refuses calls immediately while the node's WebSocket is closing", async () => {
   await connect();
-  ask(1);
+  subscribe(1);
   await answered();
   atNode[0]!.pause(); // The node never completes the close handshake.
   atNode[0]!.close();
   await until(() => upstream.readyState === WebSocket.CLOSING);
-  ask(2);
+  subscribe(2);
   expect(await answered()).toMatchObject({ id: 2, error: { data: { reason: 'node_unavailable' } } });
 });
 
 test('closes with 1013 when the node does not respond', async () => {
   answering = false;
   await connect({ answerMs: 100 });
-  ask(1);
+  subscribe(1);
   expect((await once(client, 'close'))[0]).toBe(1013);
   expect(underWay).toBe(0);
 });
@@ -128,7 +128,7 @@ test('closes with 1013 when the node does not respond', async () => {
 test('settles pending calls when the client disconnects', async () => {
   answering = false;
   await connect();
-  ask(1);
+  subscribe(1);
   await until(() => underWay === 1 && atNode.length === 1);
   client.terminate();
   await until(() => !open);
@@ -137,7 +137,7 @@ test('settles pending calls when the client disconnects', async () => {
 
 test('closes with 1013 when the node stops answering pings', async () => {
   await connect({ pingMs: 200 });
-  ask(1);
+  subscribe(1);
   await answered();
   const closed = once(client, 'close', { signal: AbortSignal.timeout(10_000) });
   atNode[0]!.pause();

@@ -8,7 +8,7 @@ import type { MemoryPool } from '../../base/memory-pool.ts';
 import type { Body, RpcCaller } from './dispatch.ts';
 import { Outbox } from './outbox.ts';
 import { chargePartialMessages } from './partial-messages.ts';
-import { ClientSubscriptions, Subscriptions, watch } from './subscriptions.ts';
+import { ClientSubscriptions, Subscriptions, terminateIfSilent } from './subscriptions.ts';
 import type { Reader } from './unread.ts';
 
 const PING_MS = 30_000;
@@ -64,7 +64,7 @@ export class WebSocketSession {
     this.#subscriptions = new ClientSubscriptions(
       openUpstream,
       (open) => new Subscriptions(open, answerMs, pingMs, to),
-      { places: shared.subscriptions, user: reader.user },
+      { slots: shared.subscriptions, user: reader.user },
     );
     const left = Math.max(identity.expiresAt - Date.now(), 0);
     this.#expiry = setTimeout(() => this.end(), Math.min(left, MAX_TIMEOUT_MS));
@@ -72,7 +72,7 @@ export class WebSocketSession {
       this.closeWhenAnswered(1008, "the token's key or its issuer's settings changed: connect again");
     if (identity.withdrawn?.aborted) withdraw();
     identity.withdrawn?.addEventListener('abort', withdraw);
-    watch(client, pingMs);
+    terminateIfSilent(client, pingMs);
     answerPings(client);
     chargePartialMessages(client, socket, shared.bodies.open(reader.user), () => this.closeWhenAnswered(...NO_MEMORY));
     client.on('message', (frame) => this.#frame(frame as Buffer));

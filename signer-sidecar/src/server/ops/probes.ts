@@ -6,17 +6,17 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 const CACHE_MS = 1_000;
 
 /** Wraps a check so that it runs at most once a second. */
-function cached(ask: () => Promise<boolean>): () => Promise<boolean> {
+function cached(check: () => Promise<boolean>): () => Promise<boolean> {
   let last: { at: number; answer: Promise<boolean> } | undefined;
   return () => {
     const now = performance.now();
-    if (last === undefined || now - last.at > CACHE_MS) last = { at: now, answer: ask() };
+    if (last === undefined || now - last.at > CACHE_MS) last = { at: now, answer: check() };
     return last.answer;
   };
 }
 
 /** Returns a check of whether geth responds to a call. */
-export function nodeAnswers(chain: ChainClient): () => Promise<boolean> {
+export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
   return cached(() =>
     chain.call('eth_blockNumber', []).then(
       (number) => typeof number === 'string',

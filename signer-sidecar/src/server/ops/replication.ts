@@ -1,6 +1,6 @@
 /** Reads the database's replication status from Postgres. */
 
-import type { ReplicationSeen } from '@quorum-operator/common/contracts/status.ts';
+import type { ReplicationObservation } from '@quorum-operator/common/contracts/status.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 /** Minimum interval between queries. */
@@ -17,7 +17,7 @@ const FOLLOWERS = `SELECT count(*)::integer AS connected,
     (min(pg_wal_lsn_diff(pg_current_wal_lsn(), r.replay_lsn)) FILTER (WHERE r.state = 'streaming'))::float8 AS lag
   FROM pg_stat_replication r JOIN pg_stat_activity a ON a.pid = r.pid AND a.datid IS NULL`;
 
-export async function lookAtReplication(queries: Queries): Promise<ReplicationSeen> {
+export async function observeReplication(queries: Queries): Promise<ReplicationObservation> {
   const [row] = await queries.query<{ connected: number; following: number; lag: number | null }>(FOLLOWERS);
   const { connected, following, lag } = row!;
   const lagBytes = lag === null ? {} : { lagBytes: Math.max(0, lag) };
@@ -28,21 +28,21 @@ export async function lookAtReplication(queries: Queries): Promise<ReplicationSe
 export class ReplicationWatch {
   readonly #queries: Queries;
   readonly #everyMs: number;
-  #last: ReplicationSeen | undefined;
-  #lookedAt = Number.NEGATIVE_INFINITY;
+  #last: ReplicationObservation | undefined;
+  #observedAt = Number.NEGATIVE_INFINITY;
 
   constructor(queries: Queries, everyMs = EVERY_MS) {
     this.#everyMs = everyMs;
     this.#queries = queries;
   }
 
-  latest(): ReplicationSeen | undefined {
+  latest(): ReplicationObservation | undefined {
     const now = performance.now();
-    if (now - this.#lookedAt > this.#everyMs) {
-      this.#lookedAt = now;
-      lookAtReplication(this.#queries).then(
-        (seen) => {
-          this.#last = seen;
+    if (now - this.#observedAt > this.#everyMs) {
+      this.#observedAt = now;
+      observeReplication(this.#queries).then(
+        (observation) => {
+          this.#last = observation;
         },
         () => undefined, // On failure, the previous observation eventually expires.
       );

@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { CONSENSUS_METHODS, type ConsensusResponse } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
@@ -49,7 +49,7 @@ export type DumpSource = (write: (lines: string) => unknown) => Promise<unknown>
 export type AuditSource = (write: (line: string) => unknown, options: ExportOptions) => Promise<unknown>;
 
 export interface OpsParts {
-  config: DoorConfig;
+  config: GatewayConfig;
   tls: () => TlsFiles;
   status: Pick<StatusPoller, 'get'>;
   evidence: Pick<EvidenceCollector, 'collect'>;
@@ -310,7 +310,7 @@ function json(value: unknown, status = 200): Reply {
 }
 
 /** Returns the client for geth's metrics, or undefined if the gateway has no node. */
-function gethMetrics({ upstream }: DoorConfig): { pool: Pool; path: string } | undefined {
+function gethMetrics({ upstream }: GatewayConfig): { pool: Pool; path: string } | undefined {
   if (upstream === null) return undefined;
   const { origin, pathname } = new URL(upstream.metrics);
   const pool = new Pool(origin, {

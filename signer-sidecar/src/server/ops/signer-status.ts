@@ -1,11 +1,11 @@
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import type { SeparationSeen, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { ReplicationWatch } from './replication.ts';
 
 /** Returns the keys that the token last listed. Empty before the first login. */
-export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable<SignerStatus['keys']> {
-  return (hsm.seenKeys?.() ?? hsm.keys()).map(({ id, address, attributes }) => ({
+export function reportedKeys(hsm: Pick<HsmClient, 'keys' | 'observedKeys'>): NonNullable<SignerStatus['keys']> {
+  return (hsm.observedKeys?.() ?? hsm.keys()).map(({ id, address, attributes }) => ({
     id,
     address: address.toLowerCase(),
     attributes,
@@ -14,18 +14,18 @@ export function keysTold(hsm: Pick<HsmClient, 'keys' | 'seenKeys'>): NonNullable
 
 /** Sources of the facts that the operator's checklist needs in addition to the signer's own state. */
 export interface Observed {
-  readonly hsm: Pick<HsmClient, 'keys' | 'seenKeys' | 'keyTest'>;
+  readonly hsm: Pick<HsmClient, 'keys' | 'observedKeys' | 'keyTest'>;
   /** The database configuration that this process uses. */
   readonly database: DatabaseConfig;
   /** Absent for an embedded database. */
   readonly replication?: ReplicationWatch | undefined;
   /** Absent if there is no service token. */
-  readonly separation?: SeparationSeen | undefined;
+  readonly separation?: SeparationObservation | undefined;
 }
 
 /** Adds the HSM's and the database's observations to the signer's status. */
 export function withObserved(status: SignerStatus, { hsm, database, replication, separation }: Observed): SignerStatus {
-  const seen = replication?.latest();
+  const replicationStatus = replication?.latest();
   const accounts = status.accounts.map((account) => {
     const test = hsm.keyTest?.(account.keyId);
     if (test?.kind === 'fails') return { ...account, ready: false, problem: test.problem };
@@ -35,9 +35,9 @@ export function withObserved(status: SignerStatus, { hsm, database, replication,
     ...status,
     ready: status.ready && accounts.every(({ ready }) => ready),
     accounts,
-    keys: keysTold(hsm),
+    keys: reportedKeys(hsm),
     database: database.kind === 'postgres' ? { kind: 'postgres', host: database.host } : { kind: 'embedded' },
-    ...(seen === undefined ? {} : { replication: seen }),
+    ...(replicationStatus === undefined ? {} : { replication: replicationStatus }),
     ...(separation === undefined ? {} : { separation }),
   };
 }

@@ -3,7 +3,7 @@ import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import { type HaltOptions, type HaltResult, haltAndRecover, type Remedy } from '../../goquorum/halt.ts';
 import { Load } from '../../goquorum/load.ts';
 import { LocalNetwork, type LocalNetworkOptions } from '../../goquorum/local-network.ts';
-import { type AwayResult, oneAway } from '../../goquorum/one-away.ts';
+import { measureOutage, type OutageResult } from '../../goquorum/one-away.ts';
 import { longestGap, rollOut, type Step } from '../../goquorum/roll-out.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
@@ -11,10 +11,10 @@ import type { Figure } from '../figures.ts';
 /** Three block periods plus one round timeout, with the default settings. */
 const GAP_SECONDS = 3 * consensusDefaults.blockPeriodSeconds + consensusDefaults.requestTimeoutSeconds;
 /** Downtime of a node during a rollout: pod creation, volume mount and init containers. */
-const AWAY_SECONDS = 10;
+const DOWNTIME_SECONDS = 10;
 const PER_SECOND = 5;
 /** A halt that lasts longer than this counts as permanent. */
-const PATIENCE_SECONDS = 240;
+const TIMEOUT_SECONDS = 240;
 
 const remedies: readonly Remedy[] = ['nothing', 'operator', 'all at once'];
 
@@ -59,7 +59,7 @@ export const rollOutBench: Bench = {
       const load = new Load(network, PER_SECOND);
       load.start();
       const from = await network.blockNumber(first!);
-      const steps = await rollOut(network, AWAY_SECONDS, log);
+      const steps = await rollOut(network, DOWNTIME_SECONDS, log);
       const sent = await load.stop();
       const lost = await load.lost();
       const gap = await longestGap(network, first!, from, await network.blockNumber(first!));
@@ -93,7 +93,7 @@ function stepTable(steps: readonly Step[]): string[] {
 }
 
 /** Outage scenarios for one of four validators: its flags, transactions per second, and downtime in seconds. */
-const absences: readonly {
+const outages: readonly {
   readonly name: string;
   readonly recommit?: string;
   readonly perSecond: number;
@@ -109,25 +109,25 @@ const absences: readonly {
  * Kills and restarts one of four validators under load. Measures block gaps, losses and the time until it proposes
  * again.
  */
-export const awayBench: Bench = {
-  figures: absences.flatMap(({ name }) =>
+export const outageBench: Bench = {
+  figures: outages.flatMap(({ name }) =>
     ['gap_s', 'lost_transactions', 'return_s'].map((what) => `consensus.away.${slug(name)}.${what}`),
   ),
   missing,
   async run(log) {
     const figures: Figure[] = [];
     const rows: string[] = [];
-    for (const { name, recommit, perSecond, seconds } of absences) {
+    for (const { name, recommit, perSecond, seconds } of outages) {
       const network = { validators: 4, ...(recommit === undefined ? {} : { recommit }) };
-      const options = { network, perSecond, awaySeconds: seconds, patienceSeconds: PATIENCE_SECONDS };
-      const result = await oneAway((await binary()) as string, options);
+      const options = { network, perSecond, awaySeconds: seconds, timeoutSeconds: TIMEOUT_SECONDS };
+      const result = await measureOutage((await binary()) as string, options);
       const prefix = `consensus.away.${slug(name)}`;
       // The case with geth's default recommit interval is only for comparison and has no goal.
       const goal = recommit === undefined ? ({ comparison: '==', value: 0 } as const) : undefined;
       figures.push(
         { name: `${prefix}.gap_s`, value: result.gap },
         { name: `${prefix}.lost_transactions`, value: result.lost, goal },
-        { name: `${prefix}.return_s`, value: result.seconds ?? PATIENCE_SECONDS },
+        { name: `${prefix}.return_s`, value: result.seconds ?? TIMEOUT_SECONDS },
       );
       const load = perSecond < 1 ? `one in ${Math.round(1 / perSecond)} s` : `${perSecond} a second`;
       rows.push(`| ${name}, away ${seconds} s | ${load} | ${awayCells(result)} |`);
@@ -142,8 +142,8 @@ export const awayBench: Bench = {
   },
 };
 
-function awayCells({ blocks, gap, lost, sent, seconds }: AwayResult): string {
-  const again = seconds === undefined ? `not in ${PATIENCE_SECONDS} s` : `${seconds.toFixed(0)} s`;
+function awayCells({ blocks, gap, lost, sent, seconds }: OutageResult): string {
+  const again = seconds === undefined ? `not in ${TIMEOUT_SECONDS} s` : `${seconds.toFixed(0)} s`;
   return `${blocks} | ${gap} s | ${lost} of ${sent} | ${again}`;
 }
 
@@ -163,7 +163,7 @@ export const haltBench: Bench = {
       for (const perSecond of loads) {
         const results = await Promise.all(
           remedies.map((remedy) =>
-            measure({ network, perSecond, haltSeconds: seconds, remedy, patienceSeconds: PATIENCE_SECONDS }),
+            measure({ network, perSecond, haltSeconds: seconds, remedy, timeoutSeconds: TIMEOUT_SECONDS }),
           ),
         );
         figures.push(
@@ -187,10 +187,10 @@ async function measure(options: HaltOptions): Promise<HaltResult> {
 
 /** A halt that did not end is reported as the time waited. */
 function figureOf(name: string, { seconds }: HaltResult): Figure {
-  return { name, value: seconds ?? PATIENCE_SECONDS };
+  return { name, value: seconds ?? TIMEOUT_SECONDS };
 }
 
 function cell({ seconds, restarts }: HaltResult): string {
-  const time = seconds === undefined ? `none in ${PATIENCE_SECONDS} s` : `${seconds.toFixed(0)} s`;
+  const time = seconds === undefined ? `none in ${TIMEOUT_SECONDS} s` : `${seconds.toFixed(0)} s`;
   return restarts === 0 ? time : `${time}, ${restarts} restarted`;
 }

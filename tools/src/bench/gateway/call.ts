@@ -5,7 +5,7 @@ import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { findNginx, startNginx } from './nginx.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, Stage } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 
 const ROUNDS = 7;
 const CALLS = scaled(6_000);
@@ -30,12 +30,12 @@ export const callBench: Bench = {
     );
   },
   async run(log) {
-    await using stage = new Stage();
-    const { chain, gateway } = await stage.single();
-    const nginx = stage.adopt(await startNginx(gateway.pki, chain.endpoint), ({ stop }) => stop());
+    await using testBed = new TestBed();
+    const { chain, gateway } = await testBed.single();
+    const nginx = testBed.adopt(await startNginx(gateway.pki, chain.endpoint), ({ stop }) => stop());
     const { call, result } = chain.balanceOf(gateway.address);
     const side = async ({ port, pid }: { port: number; pid: number }) => {
-      const connections = stage.use(await Connections.open({ ...gateway.endpoint, port }, IN_FLIGHT));
+      const connections = testBed.use(await Connections.open({ ...gateway.endpoint, port }, IN_FLIGHT));
       const one = async () => {
         const answer = await connections.post(call);
         if (!answer.includes(result)) throw new Error(`eth_call gave ${answer}`);

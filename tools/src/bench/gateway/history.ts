@@ -8,7 +8,7 @@ import { treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import type { TokenChain } from './chain.ts';
 import { medians, type Pair, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, Stage } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 import { storeHistory } from './stored-history.ts';
 
 const ROUNDS = 5;
@@ -44,11 +44,11 @@ export const historyBench: Bench = {
   figures: Object.values(name),
   missing,
   async run(log) {
-    await using stage = new Stage();
+    await using testBed = new TestBed();
     log(`history: storing ${LARGE} and ${SMALL} transactions`);
-    const [large, small] = [await signerWith(stage, LARGE), await signerWith(stage, SMALL)];
-    const chain = await stage.chain({ [large.address]: LARGE, [small.address]: SMALL });
-    const sides = [await side(stage, chain, large), await side(stage, chain, small)] as const;
+    const [large, small] = [await signerWith(testBed, LARGE), await signerWith(testBed, SMALL)];
+    const chain = await testBed.chain({ [large.address]: LARGE, [small.address]: SMALL });
+    const sides = [await side(testBed, chain, large), await side(testBed, chain, small)] as const;
     const pairs: Pair<Sample>[] = [];
     for (let round = 0; round <= ROUNDS; round++) {
       const [ours, baseline] = await Promise.all([sides[0](), sides[1]()]);
@@ -72,8 +72,8 @@ export const historyBench: Bench = {
   },
 };
 
-async function signerWith(stage: Stage, transactions: number): Promise<Signer> {
-  const [token, postgres] = [await stage.token(), await stage.postgres()];
+async function signerWith(testBed: TestBed, transactions: number): Promise<Signer> {
+  const [token, postgres] = [await testBed.token(), await testBed.postgres()];
   const key = token.record.keys[0]!;
   const address = key.address.toLowerCase();
   await storeHistory(postgres, { address, keyId: key.id }, transactions);
@@ -85,12 +85,12 @@ async function signerWith(stage: Stage, transactions: number): Promise<Signer> {
  * Postgres, including background work.
  */
 async function side(
-  stage: Stage,
+  testBed: TestBed,
   chain: TokenChain,
   { token, postgres, address }: Signer,
 ): Promise<() => Promise<Sample>> {
-  const gateway = await stage.gateway(chain, token, postgres);
-  const connections = stage.use(await Connections.open(gateway.endpoint, IN_FLIGHT));
+  const gateway = await testBed.gateway(chain, token, postgres);
+  const connections = testBed.use(await Connections.open(gateway.endpoint, IN_FLIGHT));
   const call = chain.unsigned(address);
   const send = () => connections.result(call, `idempotency-key: ${randomUUID()}`);
   return async () => {

@@ -7,7 +7,7 @@ import { inParallel } from '../parallel.ts';
 import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import type { TokenChain } from './chain.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, Stage } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 import { type CountedBlock, sustainedRate } from './sustained-rate.ts';
 
 const ROUNDS = 3;
@@ -35,9 +35,9 @@ export const minedBench: Bench = {
   figures: Object.values(name),
   missing,
   async run(log) {
-    await using stage = new Stage();
-    const { chain, gateway, postgres } = await stage.single();
-    const direct = await stage.chain({});
+    await using testBed = new TestBed();
+    const { chain, gateway, postgres } = await testBed.single();
+    const direct = await testBed.chain({});
     const unsigned = (count: number) => new Array<string>(count).fill(chain.unsigned(gateway.address));
     const cpu = (node: number) => {
       const own = cpuSeconds(gateway.pid);

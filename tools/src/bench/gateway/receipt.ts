@@ -6,14 +6,14 @@ import { openLoop } from '../open-loop.ts';
 import { median } from '../statistics.ts';
 import type { Receipt } from './chain.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, Stage } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 
 const ROUNDS = 3;
 const PER_SECOND = 100;
 /** Whole block periods, so that both sides send at every point of a period equally often. */
 const SECONDS = 2 * consensusDefaults.blockPeriodSeconds;
 const POLL_MS = 20;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const name = {
   ratio: 'gateway.receipt_p50_ratio',
@@ -31,9 +31,9 @@ export const receiptBench: Bench = {
   figures: Object.values(name),
   missing,
   async run(log) {
-    await using stage = new Stage();
-    const { chain, gateway } = await stage.single();
-    const direct = await stage.chain({});
+    await using testBed = new TestBed();
+    const { chain, gateway } = await testBed.single();
+    const direct = await testBed.chain({});
     const count = PER_SECOND * SECONDS;
     const sides = {
       ours: () => timeReceipts(gateway.endpoint, new Array<string>(count).fill(chain.unsigned(gateway.address))),
@@ -60,7 +60,7 @@ async function timeReceipts(
   using reading = await Connections.open(endpoint, 8);
   const sentAt = new Map<string, number>();
   const times: number[] = [];
-  const ask = async ([hash, at]: [string, number]) => {
+  const pollReceipt = async ([hash, at]: [string, number]) => {
     const receipt = await reading.result<Receipt | null>(callBody('eth_getTransactionReceipt', hash));
     if (receipt === null) return;
     if (receipt.status !== '0x1') throw new Error(`transaction ${hash} reverted`);
@@ -68,12 +68,12 @@ async function timeReceipts(
     sentAt.delete(hash);
   };
   const follow = async () => {
-    const deadline = performance.now() + PATIENCE_MS;
-    for (let seen = ''; times.length < calls.length; await sleep(POLL_MS)) {
+    const deadline = performance.now() + TIMEOUT_MS;
+    for (let lastHead = ''; times.length < calls.length; await sleep(POLL_MS)) {
       if (performance.now() > deadline) throw new Error(`${calls.length - times.length} transactions have no receipt`);
       const head = await reading.result<string>(callBody('eth_blockNumber'));
-      if (head !== seen) await Promise.all([...sentAt].map(ask));
-      seen = head;
+      if (head !== lastHead) await Promise.all([...sentAt].map(pollReceipt));
+      lastHead = head;
     }
   };
   const send = async (index: number) => {

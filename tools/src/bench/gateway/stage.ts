@@ -22,7 +22,7 @@ export async function missing(): Promise<string | undefined> {
 }
 
 /** Starts benchmark components, and stops them in reverse order on disposal. */
-export class Stage extends AsyncDisposableStack {
+export class TestBed extends AsyncDisposableStack {
   async token(): Promise<TestToken> {
     return this.adopt(await makeTestToken(), ({ directory }) => rmSync(directory, { recursive: true, force: true }));
   }

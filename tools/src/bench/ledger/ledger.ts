@@ -21,12 +21,12 @@ const CATCH_UP = Math.round(100_000 * scale);
 
 const run = promisify(execFile);
 
-async function worker(way: string, url: string, database: object, limit?: number): Promise<WorkerResult> {
+async function worker(mode: string, url: string, database: object, limit?: number): Promise<WorkerResult> {
   const program = join(import.meta.dirname, 'worker-main.ts');
   const args = [
     '--expose-gc',
     program,
-    way,
+    mode,
     url,
     JSON.stringify(database),
     ...(limit === undefined ? [] : [String(limit)]),
@@ -62,14 +62,14 @@ async function cost(log: (line: string) => void): Promise<Figure[]> {
     const rates: Record<string, number[]> = { bare: [], blocks: [], observer: [] };
     const growth: number[] = [];
     for (let round = 0; round < RUNS; round += 1) {
-      for (const way of Object.keys(rates)) {
-        const postgres = way === 'observer' ? await TestPostgres.start() : undefined;
+      for (const mode of Object.keys(rates)) {
+        const postgres = mode === 'observer' ? await TestPostgres.start() : undefined;
         try {
-          const { transactions, cpuSeconds, heapMib } = await worker(way, chain.anvil.url, postgres?.config ?? {});
-          if (transactions !== BLOCKS * TRANSACTIONS) throw new Error(`${way} saw ${transactions} transactions`);
-          rates[way]!.push(transactions / cpuSeconds);
-          if (way === 'observer') growth.push(heapMib[1] - heapMib[0]);
-          log(`ledger: ${way} ${Math.round(transactions / cpuSeconds)} transactions a CPU second`);
+          const { transactions, cpuSeconds, heapMib } = await worker(mode, chain.anvil.url, postgres?.config ?? {});
+          if (transactions !== BLOCKS * TRANSACTIONS) throw new Error(`${mode} saw ${transactions} transactions`);
+          rates[mode]!.push(transactions / cpuSeconds);
+          if (mode === 'observer') growth.push(heapMib[1] - heapMib[0]);
+          log(`ledger: ${mode} ${Math.round(transactions / cpuSeconds)} transactions a CPU second`);
         } finally {
           await postgres?.stop();
         }

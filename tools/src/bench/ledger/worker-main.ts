@@ -29,7 +29,7 @@ export interface WorkerResult {
   headLag: number;
 }
 
-const [way, url, database, limit] = process.argv.slice(2) as [string, string, string, string?];
+const [mode, url, database, limit] = process.argv.slice(2) as [string, string, string, string?];
 const chain = new Upstream(url, { connections: 4 });
 const reader = new BlockReader(chain);
 const log = pino({ level: 'silent' });
@@ -92,14 +92,14 @@ async function observe(
     return values.reduce((sum, one) => sum + one.value, 0);
   };
   let headLag = 0;
-  let looked = 0;
+  let lagCheckedAt = 0;
   for (;;) {
-    const more = await observer.turn();
+    const more = await observer.step();
     const blocks = await value('quorum_ledger_blocks_total');
     mark(blocks / top);
     const filling = (await value('quorum_ledger_fill_blocks')) > 0;
-    if (filling && performance.now() - looked > 500) {
-      looked = performance.now();
+    if (filling && performance.now() - lagCheckedAt > 500) {
+      lagCheckedAt = performance.now();
       headLag = Math.max(headLag, (await reader.head()) - (await value('quorum_ledger_block')));
     }
     if (!more && !filling && blocks > top) break;
@@ -125,9 +125,9 @@ const mark = (part: number) => {
   if (early === undefined && part >= 1 / 3) early = heap();
 };
 const done =
-  way === 'observer'
+  mode === 'observer'
     ? await observe(top, mark)
-    : { ...(await (way === 'bare' ? bare(top) : blocksOnly(top))), headLag: 0 };
+    : { ...(await (mode === 'bare' ? bare(top) : blocksOnly(top))), headLag: 0 };
 const { user, system } = process.cpuUsage(before);
 const result: WorkerResult = {
   ...done,

@@ -5,10 +5,10 @@ import { cpuSeconds, cpuSecondsOf, descendants, residentMib } from '../processes
 import { scaled } from '../scale.ts';
 import { median } from '../statistics.ts';
 import { missingForOperator } from './needs.ts';
-import { type Bundle, bundleOperator, type OperatorProcess, startBaseline, startOurs } from './programs.ts';
+import { type Bundle, bundleOperator, type OperatorProcess, startBaseline, startBundledOperator } from './programs.ts';
 import { Progress } from './progress.ts';
 import { type Template, templateOf } from './template.ts';
-import { createConsortiums, createNamespaces, createNodes, startWorld, type World } from './world.ts';
+import { type BenchCluster, createConsortiums, createNamespaces, createNodes, startBenchCluster } from './world.ts';
 
 const NODES = scaled(300);
 const ROUNDS = 3;
@@ -74,45 +74,45 @@ export const bringUpBench: Bench = {
 };
 
 async function runOurs(bundle: Bundle): Promise<{ run: Run; template: Template }> {
-  const world = await startWorld(NODES);
+  const cluster = await startBenchCluster(NODES);
   try {
-    const operator = await startOurs(world, bundle);
+    const operator = await startBundledOperator(cluster, bundle);
     try {
-      await createConsortiums(world);
-      const run = await bringUp(world, operator);
-      return { run, template: await templateOf(world.client, world.nodes.at(-1)!) };
+      await createConsortiums(cluster);
+      const run = await bringUp(cluster, operator);
+      return { run, template: await templateOf(cluster.client, cluster.nodes.at(-1)!) };
     } finally {
       await operator.stop();
     }
   } finally {
-    await world.stop();
+    await cluster.stop();
   }
 }
 
 async function runBaseline(program: string, template: Template): Promise<Run> {
-  const world = await startWorld(NODES);
+  const cluster = await startBenchCluster(NODES);
   try {
-    const operator = await startBaseline(world, program, template);
+    const operator = await startBaseline(cluster, program, template);
     try {
-      await createNamespaces(world);
-      return await bringUp(world, operator);
+      await createNamespaces(cluster);
+      return await bringUp(cluster, operator);
     } finally {
       await operator.stop();
     }
   } finally {
-    await world.stop();
+    await cluster.stop();
   }
 }
 
 /** Creates the nodes, and waits until they are up and writes have stopped. */
-async function bringUp(world: World, operator: OperatorProcess): Promise<Run> {
+async function bringUp(cluster: BenchCluster, operator: OperatorProcess): Promise<Run> {
   const { pid } = operator;
-  await world.audit.untilQuiet(QUIET_MS, TIMEOUT_MS, () => true);
+  await cluster.audit.untilQuiet(QUIET_MS, TIMEOUT_MS, () => true);
   const servers = ['kube-apiserver', 'etcd'].flatMap((name) => descendants(process.pid, name));
   const [before, serverBefore] = [cpuSeconds(pid), cpuSecondsOf(servers)];
   const progress = new Progress(NODES, CHILDREN);
-  await createNodes(world);
-  await world.audit.untilQuiet(QUIET_MS, TIMEOUT_MS, (entries) => {
+  await createNodes(cluster);
+  await cluster.audit.untilQuiet(QUIET_MS, TIMEOUT_MS, (entries) => {
     operator.assertRunning();
     return progress.add(entries);
   });

@@ -12,7 +12,7 @@ import { TEST_IMAGES } from '@quorum-operator/operator/test/workload/operator-te
 import { parse } from 'yaml';
 import { REPOSITORY } from '../../demo/install.ts';
 import { profilingFlags } from '../profiling.ts';
-import { OPERATOR_NAMESPACE, type World } from './world.ts';
+import { type BenchCluster, OPERATOR_NAMESPACE } from './world.ts';
 
 export interface OperatorProcess {
   readonly pid: number;
@@ -22,7 +22,7 @@ export interface OperatorProcess {
   stop(): Promise<void>;
 }
 
-export interface OurOperator extends OperatorProcess {
+export interface BundledOperator extends OperatorProcess {
   /**
    * Scrapes the metrics once. The returned function sums a metric's samples whose labels contain `labels`, e.g.
    * `controller="quorumnode"`.
@@ -46,10 +46,10 @@ export async function bundleOperator(): Promise<Bundle> {
 }
 
 /** Starts the bundled operator with a ServiceAccount's token, as a pod would. Resolves once its caches are filled. */
-export async function startOurs(world: World, bundle: Bundle): Promise<OurOperator> {
+export async function startBundledOperator(cluster: BenchCluster, bundle: Bundle): Promise<BundledOperator> {
   const folder = join(bundle.program, '..');
-  const url = new URL(world.server.url);
-  await writeServiceAccount(world, folder);
+  const url = new URL(cluster.server.url);
+  await writeServiceAccount(cluster, folder);
   const [health, metrics] = [await freePort(), await freePort()];
   const child = start(
     'the operator',
@@ -105,8 +105,12 @@ async function imageEnvironment(): Promise<Record<string, string>> {
 }
 
 /** Starts the baseline operator with a template of one node's children. */
-export async function startBaseline(world: World, program: string, template: unknown): Promise<OperatorProcess> {
-  const folder = join(world.server.kubeconfig, '..');
+export async function startBaseline(
+  cluster: BenchCluster,
+  program: string,
+  template: unknown,
+): Promise<OperatorProcess> {
+  const folder = join(cluster.server.kubeconfig, '..');
   const file = join(folder, 'template.json');
   await writeFile(file, JSON.stringify(template), { mode: 0o600 });
   const log = join(folder, 'baseline.log');
@@ -114,7 +118,7 @@ export async function startBaseline(world: World, program: string, template: unk
     'the baseline',
     program,
     ['-template', file],
-    { PATH: process.env.PATH, KUBECONFIG: world.server.kubeconfig },
+    { PATH: process.env.PATH, KUBECONFIG: cluster.server.kubeconfig },
     log,
   );
   const started = async () => (await readFile(log, 'utf8')).includes('Starting workers');
@@ -122,7 +126,7 @@ export async function startBaseline(world: World, program: string, template: unk
   return child;
 }
 
-async function writeServiceAccount({ server }: World, folder: string): Promise<void> {
+async function writeServiceAccount({ server }: BenchCluster, folder: string): Promise<void> {
   const api = new ApiClient(server.kubeconfig);
   const name = 'quorum-operator';
   const metadata = { name, namespace: OPERATOR_NAMESPACE };
@@ -141,8 +145,8 @@ async function writeServiceAccount({ server }: World, folder: string): Promise<v
   const token = JSON.parse(reply.text).status?.token;
   if (typeof token !== 'string') throw new Error(`the ServiceAccount gets no token: ${reply.status} ${reply.text}`);
   const kubeconfig = parse(await readFile(server.kubeconfig, 'utf8'));
-  const authority = Buffer.from(kubeconfig.clusters[0].cluster['certificate-authority-data'], 'base64');
-  await writeFile(join(folder, 'ca.crt'), authority);
+  const ca = Buffer.from(kubeconfig.clusters[0].cluster['certificate-authority-data'], 'base64');
+  await writeFile(join(folder, 'ca.crt'), ca);
   await writeFile(join(folder, 'token'), token, { mode: 0o600 });
 }
 
@@ -177,7 +181,7 @@ function start(
 
 async function untilRunning(operator: OperatorProcess, isRunning: () => Promise<boolean>, what: string): Promise<void> {
   let failure: unknown;
-  const looked = () => {
+  const hasFailed = () => {
     try {
       operator.assertRunning();
       return false;
@@ -187,7 +191,7 @@ async function untilRunning(operator: OperatorProcess, isRunning: () => Promise<
     }
   };
   try {
-    await until(async () => looked() || (await isRunning()), { timeoutMs: 90_000, everyMs: 50, what });
+    await until(async () => hasFailed() || (await isRunning()), { timeoutMs: 90_000, everyMs: 50, what });
     if (failure !== undefined) throw failure;
   } catch (error) {
     await operator.stop();

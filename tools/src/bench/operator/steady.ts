@@ -8,9 +8,9 @@ import { connectionsTo, cpuSeconds, residentMib } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { percentile } from '../statistics.ts';
 import { missingForOperator } from './needs.ts';
-import { bundleOperator, type OurOperator, startOurs } from './programs.ts';
+import { type BundledOperator, bundleOperator, startBundledOperator } from './programs.ts';
 import { Progress } from './progress.ts';
-import { createConsortiums, createNodes, OPERATOR_NAMESPACE, startWorld, type World } from './world.ts';
+import { type BenchCluster, createConsortiums, createNodes, OPERATOR_NAMESPACE, startBenchCluster } from './world.ts';
 
 const NODES = scaled(1000);
 const CHILDREN = 9;
@@ -40,45 +40,45 @@ export const steadyBench: Bench = {
   missing: missingForOperator,
   async run(log) {
     const bundle = await bundleOperator();
-    let operator: OurOperator | undefined;
-    const world = await startWorld(NODES);
+    let operator: BundledOperator | undefined;
+    const cluster = await startBenchCluster(NODES);
     try {
-      operator = await startOurs(world, bundle);
-      await createConsortiums(world);
+      operator = await startBundledOperator(cluster, bundle);
+      await createConsortiums(cluster);
       const progress = new Progress(NODES, CHILDREN);
-      await createNodes(world);
-      await world.audit.untilQuiet(QUIET_MS, UP_TIMEOUT_MS, (entries) => {
+      await createNodes(cluster);
+      await cluster.audit.untilQuiet(QUIET_MS, UP_TIMEOUT_MS, (entries) => {
         operator!.assertRunning();
         return progress.add(entries);
       });
       log(`operator: ${NODES} nodes are up after ${progress.settledSeconds.toFixed(0)} s`);
-      const idle = await idleFigures(world, operator);
+      const idle = await idleFigures(cluster, operator);
       log('operator: idle measured, changing nodes');
-      const changes = await changeFigures(world, operator);
+      const changes = await changeFigures(cluster, operator);
       await operator.stop();
       operator = undefined;
       log('operator: stopped, starting again');
       const started = performance.now();
-      operator = await startOurs(world, bundle);
-      const cold = await coldStartFigures(world, operator, started);
+      operator = await startBundledOperator(cluster, bundle);
+      const cold = await coldStartFigures(cluster, operator, started);
       return [...idle, ...changes, ...cold];
     } finally {
       await operator?.stop();
-      await world.stop();
+      await cluster.stop();
       await bundle.remove();
     }
   },
 };
 
-async function idleFigures(world: World, { pid }: OurOperator): Promise<Figure[]> {
-  await world.audit.untilQuiet(QUIET_MS, 120_000, () => true);
+async function idleFigures(cluster: BenchCluster, { pid }: BundledOperator): Promise<Figure[]> {
+  await cluster.audit.untilQuiet(QUIET_MS, 120_000, () => true);
   const cpu = cpuSeconds(pid);
   await sleep(IDLE_MS);
   const cpuPercent = ((cpuSeconds(pid) - cpu) / (IDLE_MS / 1000)) * 100;
-  const written = (await world.audit.read()).filter(isOurs);
-  const namespaces = new Set(world.nodes.map(({ namespace }) => namespace)).size;
+  const written = (await cluster.audit.read()).filter(isOurs);
+  const namespaces = new Set(cluster.nodes.map(({ namespace }) => namespace)).size;
   const watches = CLUSTER_WIDE.length + PER_NAMESPACE.length * namespaces;
-  const connections = connectionsTo(pid, Number(new URL(world.server.url).port));
+  const connections = connectionsTo(pid, Number(new URL(cluster.server.url).port));
   return [
     { name: NAMES.idleWrites, value: written.length, goal: { comparison: '==', value: 0 } },
     { name: NAMES.idleCpu, value: cpuPercent },
@@ -90,21 +90,21 @@ async function idleFigures(world: World, { pid }: OurOperator): Promise<Figure[]
 const isOurs = ({ user }: AuditEntry) => user.startsWith(`system:serviceaccount:${OPERATOR_NAMESPACE}:`);
 
 /** Measures the time from a node's spec update to its StatefulSet update, by the API server's audit timestamps. */
-async function changeFigures({ client, nodes, audit }: World, operator: OurOperator): Promise<Figure[]> {
+async function changeFigures({ client, nodes, audit }: BenchCluster, operator: BundledOperator): Promise<Figure[]> {
   const changed = Array.from({ length: CHANGES }, (_, index) => nodes[Math.floor((index * nodes.length) / CHANGES)]!);
   for (const { namespace, name } of changed) {
     await client.patch(QUORUMNODES, { namespace, name }, { spec: { logging: { verbosity: 4 } } });
     await sleep(1000 / CHANGES_PER_S);
   }
-  const asked = new Map<string, number>();
+  const changedAt = new Map<string, number>();
   const latencies = new Map<string, number>();
   await audit.untilQuiet(QUIET_MS, 120_000, (entries) => {
     operator.assertRunning();
     for (const { resource, namespace, name, time, code } of entries) {
       const key = `${namespace}/${name}`;
       if (code >= 300) continue;
-      if (resource === 'quorumnodes') asked.set(key, Date.parse(time));
-      const since = asked.get(key);
+      if (resource === 'quorumnodes') changedAt.set(key, Date.parse(time));
+      const since = changedAt.get(key);
       if (resource === 'statefulsets' && since !== undefined && !latencies.has(key)) {
         latencies.set(key, Date.parse(time) - since);
       }
@@ -118,7 +118,7 @@ async function changeFigures({ client, nodes, audit }: World, operator: OurOpera
   ];
 }
 
-async function coldStartFigures(world: World, operator: OurOperator, started: number): Promise<Figure[]> {
+async function coldStartFigures(cluster: BenchCluster, operator: BundledOperator, started: number): Promise<Figure[]> {
   const reconciled = async () => {
     const sum = await operator.metrics();
     const runs = sum('controller_runtime_reconcile_total', 'controller="quorumnode"');
@@ -132,7 +132,7 @@ async function coldStartFigures(world: World, operator: OurOperator, started: nu
   }
   const seconds = (performance.now() - started) / 1000;
   let writes = 0;
-  await world.audit.untilQuiet(QUIET_MS, 120_000, (entries) => {
+  await cluster.audit.untilQuiet(QUIET_MS, 120_000, (entries) => {
     writes += entries.filter(isOurs).length;
     return true;
   });

@@ -31,7 +31,7 @@ export interface NodeName {
 }
 
 /** A bare API server with the CRDs installed, and the names of the nodes that a benchmark creates there. */
-export interface World {
+export interface BenchCluster {
   readonly server: ApiServer;
   readonly client: KubeClient;
   readonly audit: AuditTail;
@@ -39,7 +39,7 @@ export interface World {
   stop(): Promise<void>;
 }
 
-export async function startWorld(nodes: number): Promise<World> {
+export async function startBenchCluster(nodes: number): Promise<BenchCluster> {
   const server = await startApiServer({ name: 'bench', auditReads: false });
   try {
     const api = new ApiClient(server.kubeconfig);
@@ -73,7 +73,7 @@ function nodeNames(count: number): NodeName[] {
 }
 
 /** Creates only the namespaces, for the baseline, which does not reconcile Consortiums. */
-export async function createNamespaces({ client, nodes }: World): Promise<void> {
+export async function createNamespaces({ client, nodes }: BenchCluster): Promise<void> {
   for (const { namespace: name, consortium, organization } of oneOfEachNamespace(nodes)) {
     const held = { [labels.consortium]: consortium, [labels.organization]: organization };
     await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: held } });
@@ -81,7 +81,7 @@ export async function createNamespaces({ client, nodes }: World): Promise<void> 
 }
 
 /** Creates the Consortiums, and waits for the operator to prepare their namespaces, CAs and genesis. */
-export async function createConsortiums({ client, nodes }: World): Promise<void> {
+export async function createConsortiums({ client, nodes }: BenchCluster): Promise<void> {
   const names = [...new Set(nodes.map(({ consortium }) => consortium))];
   for (const name of names) await client.create(CONSORTIUMS, consortium(name));
   const isPrepared = async ({ namespace, consortium }: NodeName) =>
@@ -115,7 +115,7 @@ function consortium(name: string): KubeObject & { spec: z.input<typeof consortiu
 }
 
 /** Creates all nodes as fast as the API server accepts them. */
-export async function createNodes({ client, nodes }: World): Promise<void> {
+export async function createNodes({ client, nodes }: BenchCluster): Promise<void> {
   await inParallel(nodes.length, 16, (index) => client.create(QUORUMNODES, quorumNode(nodes[index]!)));
 }
 

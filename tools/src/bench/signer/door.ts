@@ -13,19 +13,19 @@ import { cpuSecondsOf, descendants, treeCpuSeconds } from '../processes.ts';
 import { type Generator, startGenerator } from './generator.ts';
 import { type Sample, sample } from './sample.ts';
 import { DATA, GAS, TO } from './transactions.ts';
-import { IN_FLIGHT, type Way } from './ways.ts';
+import { IN_FLIGHT, type SigningMethod } from './ways.ts';
 
-/** Must match the password that beginAndOpen sets. */
+/** Must match the password that bootstrapAndOpenSession sets. */
 const PASSWORD = 'correct horse battery staple';
 
 /** Makes the gateway collect garbage on SIGUSR2, so that its retained memory can be measured. */
 const COLLECTED = 'data:text/javascript,process.on("SIGUSR2",()=>globalThis.gc())';
 
-export interface DoorWays {
+export interface GatewayMethods {
   /** eth_signTransaction */
-  readonly https: Way;
+  readonly https: SigningMethod;
   /** eth_sendTransaction, with a nonce from Postgres */
-  readonly send: Way;
+  readonly send: SigningMethod;
   /** Sends eth_signTransaction from a separate process. */
   readonly generator: Generator;
   /** Opens a session, which costs one password derivation. */
@@ -44,7 +44,7 @@ export interface DoorWays {
  * Starts the gateway as its own process, with TLS, tokens, rate limits and one audit entry in Postgres per signature.
  * Samples exclude the CPU time of the load generator (this process), the node stand-in and the database.
  */
-export async function doorWays(token: TestToken): Promise<DoorWays> {
+export async function gatewayMethods(token: TestToken): Promise<GatewayMethods> {
   const [postgres, node] = await Promise.all([TestPostgres.start(), startNode()]);
   const host = `127.0.0.1:${(node.address() as AddressInfo).port}`;
   const gateway = await startGateway({
@@ -85,7 +85,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
     node.close();
     await postgres.stop();
   };
-  const way = (one: (index: number) => Promise<void>): Way => ({
+  const signingMethod = (one: (index: number) => Promise<void>): SigningMethod => ({
     measure: (signatures): Promise<Sample> =>
       sample(
         signatures,
@@ -100,7 +100,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
     if (reply.status !== 201) throw new Error(`no session was opened: ${reply.status}`);
   };
   return {
-    https: way(sign),
+    https: signingMethod(sign),
     generator,
     openSession,
     processes,
@@ -111,7 +111,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
         await sleep(500);
       }
     },
-    send: way(() => call('eth_sendTransaction', {})),
+    send: signingMethod(() => call('eth_sendTransaction', {})),
     target: { port, caFile: pki.file('organization-ca.crt') },
     databaseCpuSeconds: () => treeCpuSeconds(postgres.pid!),
   };
@@ -120,7 +120,7 @@ export async function doorWays(token: TestToken): Promise<DoorWays> {
 /** Starts a node stand-in that accepts every transaction immediately and never mines any. */
 async function startNode(): Promise<Server> {
   const block = { number: '0x1', gasLimit: '0x3938700', timestamp: '0x1' };
-  const answer = (method: string, params: string[]): unknown => {
+  const resultFor = (method: string, params: string[]): unknown => {
     if (method === 'eth_sendRawTransaction') return keccak256(params[0]!);
     if (method === 'eth_getBlockByNumber') return block;
     if (method === 'eth_getTransactionReceipt' || method === 'eth_getTransactionByHash') return null;
@@ -131,7 +131,7 @@ async function startNode(): Promise<Server> {
     for await (const chunk of request) chunks.push(chunk as Buffer);
     type Call = { id: unknown; method: string; params: string[] };
     const body = JSON.parse(Buffer.concat(chunks).toString()) as Call | Call[];
-    const one = ({ id, method, params }: Call) => ({ jsonrpc: '2.0', id, result: answer(method, params) });
+    const one = ({ id, method, params }: Call) => ({ jsonrpc: '2.0', id, result: resultFor(method, params) });
     response.writeHead(200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(Array.isArray(body) ? body.map(one) : one(body)));
   });

@@ -6,9 +6,9 @@
 import type { AddressInfo } from 'node:net';
 import { BlockList, createServer } from 'node:net';
 
-const everybody = new BlockList();
-everybody.addSubnet('0.0.0.0', 0);
-const server = createServer({ blockList: everybody }).listen(0, '127.0.0.1', () => {
+const allAddresses = new BlockList();
+allAddresses.addSubnet('0.0.0.0', 0);
+const server = createServer({ blockList: allAddresses }).listen(0, '127.0.0.1', () => {
   process.stdout.write(`${(server.address() as AddressInfo).port}\n`);
 });
 process.stdin.resume().on('end', () => server.close());

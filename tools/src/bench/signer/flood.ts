@@ -6,9 +6,9 @@ import { unpackSoftHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/soft
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { Bench } from '../bench.ts';
-import { doorWays } from './door.ts';
-import { rate, type Sample, together } from './sample.ts';
-import type { Way } from './ways.ts';
+import { gatewayMethods } from './door.ts';
+import { addSamples, rate, type Sample } from './sample.ts';
+import type { SigningMethod } from './ways.ts';
 
 const program = (name: string) => fileURLToPath(new URL(`./${name}`, import.meta.url));
 
@@ -31,12 +31,12 @@ export interface FloodResult {
    * Wall-clock rate of valid requests during a flood, relative to a control run in which another program drops as many
    * connections per second. The flood competes for the cores in both runs, so this isolates its effect on the gateway.
    */
-  readonly doorWallRatio: number;
+  readonly gatewayWallRatio: number;
   /** Wall-clock rate relative to no flood. */
   readonly wallRatio: number;
   readonly flood: FloodCounts & { readonly perSecond: number };
   /** Counts of the control run. */
-  readonly elsewhere: FloodCounts & { readonly perSecond: number };
+  readonly control: FloodCounts & { readonly perSecond: number };
 }
 
 interface Target {
@@ -50,50 +50,55 @@ interface Target {
  * @param method signs through the gateway, and its samples count the CPU time of all gateway processes
  * @param signatures per turn
  */
-export async function measureFlood(way: Way, door: Target, signatures: number, turns = 4): Promise<FloodResult> {
+export async function measureFlood(
+  method: SigningMethod,
+  gateway: Target,
+  signatures: number,
+  turns = 4,
+): Promise<FloodResult> {
   const sink = await startSink();
-  let calm: Sample | undefined;
-  const atDoor = new Flooded(way, signatures);
-  const elsewhere = new Flooded(way, signatures);
+  let unflooded: Sample | undefined;
+  const atGateway = new Flooded(method, signatures);
+  const control = new Flooded(method, signatures);
   try {
     for (let turn = 0; turn < turns; turn += 1) {
-      calm = together(calm, await way.measure(signatures));
-      const dropped = await atDoor.measure(door);
-      await elsewhere.measure({ ...door, port: sink.port }, Math.max(dropped, 1));
+      unflooded = addSamples(unflooded, await method.measure(signatures));
+      const dropped = await atGateway.measure(gateway);
+      await control.measure({ ...gateway, port: sink.port }, Math.max(dropped, 1));
     }
   } finally {
     sink.stop();
   }
   const perCpu = (one: Sample) => one.signatures / one.cpuSeconds;
   return {
-    rateRatio: perCpu(atDoor.sample!) / perCpu(calm!),
-    doorWallRatio: rate(atDoor.sample!) / rate(elsewhere.sample!),
-    wallRatio: rate(atDoor.sample!) / rate(calm!),
-    flood: atDoor.flood(),
-    elsewhere: elsewhere.flood(),
+    rateRatio: perCpu(atGateway.sample!) / perCpu(unflooded!),
+    gatewayWallRatio: rate(atGateway.sample!) / rate(control.sample!),
+    wallRatio: rate(atGateway.sample!) / rate(unflooded!),
+    flood: atGateway.flood(),
+    control: control.flood(),
   };
 }
 
 /** Accumulates the samples of a signing method during floods at one target. */
 class Flooded {
-  readonly #way: Way;
+  readonly #method: SigningMethod;
   readonly #signatures: number;
   readonly #counts = { tried: 0, answered: 0, dropped: 0, cpuSeconds: 0 };
   sample: Sample | undefined;
 
-  constructor(way: Way, signatures: number) {
-    this.#way = way;
+  constructor(method: SigningMethod, signatures: number) {
+    this.#method = method;
     this.#signatures = signatures;
   }
 
   /** @returns dropped connections per second */
   async measure(target: Target, perSecond?: number): Promise<number> {
     const flood = startFlood(target, perSecond);
-    const sample = await this.#way.measure(this.#signatures);
-    const seen = await flood.stop();
-    this.sample = together(this.sample, sample);
-    for (const name of ['tried', 'answered', 'dropped', 'cpuSeconds'] as const) this.#counts[name] += seen[name];
-    return seen.dropped / sample.wallSeconds;
+    const sample = await this.#method.measure(this.#signatures);
+    const counts = await flood.stop();
+    this.sample = addSamples(this.sample, sample);
+    for (const name of ['tried', 'answered', 'dropped', 'cpuSeconds'] as const) this.#counts[name] += counts[name];
+    return counts.dropped / sample.wallSeconds;
   }
 
   flood(): FloodCounts & { perSecond: number } {
@@ -148,25 +153,25 @@ export const floodBench: Bench = {
     const token = await makeTestToken();
     try {
       await unpackSoftHsm(token.options.softhsm!.archiveFile, token.options.softhsm!.directory);
-      const { https, target } = await doorWays(token);
+      const { https, target } = await gatewayMethods(token);
       try {
         await https.measure(WARM_UP);
         const measured = await measureFlood(https, target, SIGNATURES);
-        const { flood, elsewhere } = measured;
+        const { flood, control } = measured;
         log(`flood: ${flood.tried} requests, ${flood.answered} answered, ${flood.dropped} dropped before TLS`);
         log(
-          `flood: its process took ${flood.cpuSeconds.toFixed(1)} s, and ${elsewhere.cpuSeconds.toFixed(1)} s for comparison`,
+          `flood: its process took ${flood.cpuSeconds.toFixed(1)} s, and ${control.cpuSeconds.toFixed(1)} s for comparison`,
         );
         return [
           { name: 'signer.flood_rate_ratio', value: measured.rateRatio, goal: { comparison: '>=', value: 0.9 } },
           {
             name: 'signer.flood_door_wall_ratio',
-            value: measured.doorWallRatio,
+            value: measured.gatewayWallRatio,
             goal: { comparison: '>=', value: 0.9 },
           },
           { name: 'signer.flood_wall_ratio', value: measured.wallRatio },
           { name: 'signer.flood_per_s', value: flood.perSecond },
-          { name: 'signer.flood_elsewhere_per_s', value: elsewhere.perSecond },
+          { name: 'signer.flood_elsewhere_per_s', value: control.perSecond },
           { name: 'signer.flood_dropped_ratio', value: flood.dropped / flood.tried },
         ];
       } finally {

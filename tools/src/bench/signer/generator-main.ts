@@ -18,7 +18,7 @@ export interface GeneratorStart {
 
 /** An open-loop run of `perSecond` calls in requests of `batch` calls, or a closed-loop run of `count` requests. */
 export type GeneratorRun = { perSecond: number; seconds: number; batch: number } | { count: number };
-export type GeneratorAnswer = OpenLoop | { wallSeconds: number };
+export type GeneratorResult = OpenLoop | { wallSeconds: number };
 
 /** @param batch calls per request; more than one makes a JSON-RPC batch */
 type Send = (batch: number) => Promise<void>;
@@ -32,7 +32,7 @@ function sender(connections: Connections, { before, after }: GeneratorStart): Se
   };
 }
 
-async function all(send: Send, count: number, inFlight: number): Promise<GeneratorAnswer> {
+async function all(send: Send, count: number, inFlight: number): Promise<GeneratorResult> {
   const started = performance.now();
   await inParallel(count, inFlight, () => send(1));
   return { wallSeconds: (performance.now() - started) / 1000 };
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
     const { value, done } = await lines.next();
     if (done === true) break;
     const run = JSON.parse(value) as GeneratorRun;
-    const answer: GeneratorAnswer =
+    const answer: GeneratorResult =
       'count' in run ? await all(send, run.count, start.connections) : await atRate(send, run);
     process.stdout.write(`${JSON.stringify(answer)}\n`);
   }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { OpenLoop } from '../open-loop.ts';
-import type { GeneratorAnswer, GeneratorRun, GeneratorStart } from './generator-main.ts';
+import type { GeneratorResult, GeneratorRun, GeneratorStart } from './generator-main.ts';
 
 /** Sends requests from a separate process; see generator-main.ts. */
 export interface Generator {
@@ -19,13 +19,13 @@ export function startGenerator(start: GeneratorStart): Generator {
   const program = fileURLToPath(new URL('./generator-main.ts', import.meta.url));
   const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const say = (line: unknown) => child.stdin.write(`${JSON.stringify(line)}\n`);
-  say(start);
-  const run = async (wanted: GeneratorRun): Promise<GeneratorAnswer> => {
-    say(wanted);
+  const writeLine = (line: unknown) => child.stdin.write(`${JSON.stringify(line)}\n`);
+  writeLine(start);
+  const run = async (wanted: GeneratorRun): Promise<GeneratorResult> => {
+    writeLine(wanted);
     const { value, done } = await lines.next();
     if (done === true) throw new Error('the generator ended');
-    return JSON.parse(value) as GeneratorAnswer;
+    return JSON.parse(value) as GeneratorResult;
   };
   return {
     open: async (perSecond, seconds, batch = 1) => (await run({ perSecond, seconds, batch })) as OpenLoop,

@@ -12,7 +12,7 @@ import type { Figure } from '../figures.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
 import { median } from '../statistics.ts';
 import { undisturbed } from '../undisturbed.ts';
-import { type DoorWays, doorWays } from './door.ts';
+import { type GatewayMethods, gatewayMethods } from './door.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
 /** Signing latency of the simulated HSM. SESSIONS is its concurrency. */
@@ -67,7 +67,7 @@ export const networkBench: Bench = {
       const pinFile = device.pinFile(TOKEN.serial);
       const record = { version: 1 as const, ...TOKEN, keys, service: { ...TOKEN, keys: [] } };
       const token: TestToken = { options: { ...options, pinFile }, record, pinFile, directory: device.directory };
-      return [...(await inProcess(device, token, log)), ...(await atTheDoor(device, token, log))];
+      return [...(await inProcess(device, token, log)), ...(await throughGateway(device, token, log))];
     } finally {
       device.remove();
     }
@@ -132,24 +132,24 @@ const text = ({ goodPerSecond, failed, p50, p99, late99 }: OpenLoop) =>
 /** Calls per batch. ethers batches the calls that are made within 10 ms. */
 const BATCH = 20;
 /** Requests per closed-loop round at the gateway. */
-const DOOR_REQUESTS = 8_000;
+const GATEWAY_REQUESTS = 8_000;
 const WARM_UP = 50_000;
 const REQUESTS = 100_000;
 
 /** Measures eth_signTransaction at the gateway, on the same HSM. */
-async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
+async function throughGateway(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
   log('network HSM: starting the gateway');
-  const door = await doorWays(token);
+  const gateway = await gatewayMethods(token);
   try {
-    const { generator } = door;
+    const { generator } = gateway;
     await generator.closed(20_000); // lets V8 finish optimizing the gateway
     await generator.open(RATE / 2, SECONDS, BATCH);
     const rounds: { rate: number; batched: OpenLoop; half: OpenLoop; deriving: Deriving }[] = [];
     for (let round = 0; round < ROUNDS; round++) {
-      const rate = DOOR_REQUESTS / (await undisturbed(() => generator.closed(DOOR_REQUESTS), log));
+      const rate = GATEWAY_REQUESTS / (await undisturbed(() => generator.closed(GATEWAY_REQUESTS), log));
       const batched = await undisturbed(() => generator.open(RATE, SECONDS, BATCH), log);
       const half = await undisturbed(() => generator.open(rate / 2, SECONDS), log);
-      const deriving = await undisturbed(() => derivingAt(rate / 2, door), log);
+      const deriving = await undisturbed(() => derivingAt(rate / 2, gateway), log);
       rounds.push({ rate, batched, half, deriving });
       const texts = `batched ${text(batched)}; half ${text(half)}; deriving ${text(deriving.loop)}, ${deriving.perSecond}/s derived`;
       log(`network HSM: gateway, round ${round + 1} of ${ROUNDS}: ${Math.round(rate)}/s; ${texts}`);
@@ -157,16 +157,16 @@ async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: strin
 
     device.control({ latency_us: 0 });
     await generator.closed(WARM_UP);
-    await door.collect();
-    const before = residentMib(door.processes);
-    log(`network HSM: ${memory(door.processes)} after ${WARM_UP} requests`);
+    await gateway.collect();
+    const before = residentMib(gateway.processes);
+    log(`network HSM: ${memory(gateway.processes)} after ${WARM_UP} requests`);
     const later: number[] = [];
     for (let done = 0; done < REQUESTS; done += REQUESTS / 4) {
       await generator.closed(REQUESTS / 4);
-      const grown = memory(door.processes);
-      await door.collect();
-      later.push(residentMib(door.processes));
-      log(`network HSM: ${grown}, collected ${memory(door.processes)} after ${REQUESTS / 4} more`);
+      const grown = memory(gateway.processes);
+      await gateway.collect();
+      later.push(residentMib(gateway.processes));
+      log(`network HSM: ${grown}, collected ${memory(gateway.processes)} after ${REQUESTS / 4} more`);
     }
     const after = later.at(-1)!;
     const ofBatched = (value: (loop: OpenLoop) => number) => median(rounds.map(({ batched }) => value(batched)));
@@ -190,7 +190,7 @@ async function atTheDoor(device: NetworkHsm, token: TestToken, log: (line: strin
       { name: name.memory, value: after },
     ];
   } finally {
-    await door.https.stop();
+    await gateway.https.stop();
   }
 }
 
@@ -200,19 +200,19 @@ interface Deriving {
 }
 
 /** Measures signing with an open session while other users open sessions as fast as the gateway allows. */
-async function derivingAt(perSecond: number, door: DoorWays): Promise<Deriving> {
+async function derivingAt(perSecond: number, gateway: GatewayMethods): Promise<Deriving> {
   let running = true;
   let derived = 0;
   const user = async () => {
     while (running) {
-      await door.openSession().then(
+      await gateway.openSession().then(
         () => derived++,
         () => new Promise((resolve) => setTimeout(resolve, 20)), // the queue is full, or the user is throttled
       );
     }
   };
   const users = Array.from({ length: 4 }, user);
-  const loop = await door.generator.open(perSecond, SECONDS);
+  const loop = await gateway.generator.open(perSecond, SECONDS);
   running = false;
   await Promise.all(users);
   return { loop, perSecond: derived / SECONDS };

@@ -10,7 +10,7 @@ export const cpuMicroseconds = ({ cpuSeconds, signatures }: Sample): number => (
 export const rate = ({ wallSeconds, signatures }: Sample): number => signatures / wallSeconds;
 
 /** Adds two samples of the same method. */
-export function together(first: Sample | undefined, second: Sample): Sample {
+export function addSamples(first: Sample | undefined, second: Sample): Sample {
   if (first === undefined) return second;
   return {
     signatures: first.signatures + second.signatures,

@@ -12,14 +12,14 @@ import {
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 import { median } from '../statistics.ts';
-import { type DoorWays, doorWays } from './door.ts';
-import { cpuMicroseconds, rate, type Sample, together } from './sample.ts';
-import { baselineWay, ethersWay, inProcessWays, type Way } from './ways.ts';
+import { type GatewayMethods, gatewayMethods } from './door.ts';
+import { addSamples, cpuMicroseconds, rate, type Sample } from './sample.ts';
+import { baselineMethod, ethersMethod, inProcessMethods, type SigningMethod } from './ways.ts';
 
 /** Each round measures every method. A host's speed drifts by the minute, so ratios are taken within a round. */
 const ROUNDS = 5;
 /** Signatures per round. ethers is ten times slower, and the gateway writes to a database. */
-const COUNTS: Record<WayName, number> = {
+const COUNTS: Record<MethodName, number> = {
   baseline: 2000,
   signOnly: 2000,
   transaction: 2000,
@@ -40,27 +40,27 @@ const WARM_UP_COMPILED = 4;
  * and garbage.
  */
 const SETTLE = 0.25;
-const COMPILED: ReadonlySet<WayName> = new Set(['signOnly', 'transaction', 'https', 'send']);
+const COMPILED: ReadonlySet<MethodName> = new Set(['signOnly', 'transaction', 'https', 'send']);
 
-type WayName = 'baseline' | 'signOnly' | 'transaction' | 'https' | 'send' | 'ethers' | 'article';
-type Round = Record<WayName, Sample>;
+type MethodName = 'baseline' | 'signOnly' | 'transaction' | 'https' | 'send' | 'ethers' | 'article';
+type Round = Record<MethodName, Sample>;
 
-const RATIOS: readonly { name: string; way: WayName; goal?: number }[] = [
-  { name: 'signer.sign_only_cpu_ratio', way: 'signOnly', goal: 0.75 },
-  { name: 'signer.transaction_cpu_ratio', way: 'transaction', goal: 0.7 },
-  { name: 'signer.https_cpu_ratio', way: 'https', goal: 0.55 },
-  { name: 'signer.send_cpu_ratio', way: 'send' },
-  { name: 'signer.ethers_cpu_ratio', way: 'ethers' },
-  { name: 'signer.article_cpu_ratio', way: 'article' },
+const RATIOS: readonly { name: string; method: MethodName; goal?: number }[] = [
+  { name: 'signer.sign_only_cpu_ratio', method: 'signOnly', goal: 0.75 },
+  { name: 'signer.transaction_cpu_ratio', method: 'transaction', goal: 0.7 },
+  { name: 'signer.https_cpu_ratio', method: 'https', goal: 0.55 },
+  { name: 'signer.send_cpu_ratio', method: 'send' },
+  { name: 'signer.ethers_cpu_ratio', method: 'ethers' },
+  { name: 'signer.article_cpu_ratio', method: 'article' },
 ];
-const RATES: readonly { name: string; way: WayName }[] = [
-  { name: 'signer.baseline_per_s', way: 'baseline' },
-  { name: 'signer.sign_only_per_s', way: 'signOnly' },
-  { name: 'signer.transaction_per_s', way: 'transaction' },
-  { name: 'signer.https_per_s', way: 'https' },
-  { name: 'signer.send_per_s', way: 'send' },
-  { name: 'signer.ethers_per_s', way: 'ethers' },
-  { name: 'signer.article_per_s', way: 'article' },
+const RATES: readonly { name: string; method: MethodName }[] = [
+  { name: 'signer.baseline_per_s', method: 'baseline' },
+  { name: 'signer.sign_only_per_s', method: 'signOnly' },
+  { name: 'signer.transaction_per_s', method: 'transaction' },
+  { name: 'signer.https_per_s', method: 'https' },
+  { name: 'signer.send_per_s', method: 'send' },
+  { name: 'signer.ethers_per_s', method: 'ethers' },
+  { name: 'signer.article_per_s', method: 'article' },
 ];
 const BASELINE_CPU = 'signer.baseline_cpu_us';
 const DATABASE_CPU = 'signer.https_database_cpu_us';
@@ -89,9 +89,9 @@ export const signerBench: Bench = {
 };
 
 /** Unpacks a separate copy of the token, because SoftHSM rewrites a token's files at each login. */
-async function unpackedFor(token: TestToken, way: WayName): Promise<TestToken> {
+async function unpackedFor(token: TestToken, method: MethodName): Promise<TestToken> {
   const { softhsm } = token.options;
-  const directory = join(token.directory, way);
+  const directory = join(token.directory, method);
   await unpackSoftHsm(softhsm!.archiveFile, directory);
   return { ...token, options: { ...token.options, softhsm: { ...softhsm!, directory } } };
 }
@@ -101,52 +101,56 @@ async function measure(
   log: (line: string) => void,
   stops: (() => Promise<void>)[],
 ): Promise<Figure[]> {
-  const keep = <T extends Way>(way: T): T => {
-    stops.push(() => way.stop());
-    return way;
+  const keep = <T extends SigningMethod>(method: T): T => {
+    stops.push(() => method.stop());
+    return method;
   };
   log('signer: making tokens, starting the HSM process and the gateway');
   const token = await makeTestToken();
   stops.push(async () => rmSync(token.directory, { recursive: true, force: true }));
-  const baseline = keep(baselineWay(program, await unpackedFor(token, 'baseline')));
-  const ethers = keep(ethersWay(await unpackedFor(token, 'ethers'), false));
-  const article = keep(ethersWay(await unpackedFor(token, 'article'), true));
-  const { signOnly, transaction } = await inProcessWays(await unpackedFor(token, 'signOnly'));
+  const baseline = keep(baselineMethod(program, await unpackedFor(token, 'baseline')));
+  const ethers = keep(ethersMethod(await unpackedFor(token, 'ethers'), false));
+  const article = keep(ethersMethod(await unpackedFor(token, 'article'), true));
+  const { signOnly, transaction } = await inProcessMethods(await unpackedFor(token, 'signOnly'));
   keep(signOnly);
-  const door = await doorWays(await unpackedFor(token, 'https'));
-  keep(door.https);
-  const ways: Record<WayName, Way> = {
+  const gateway = await gatewayMethods(await unpackedFor(token, 'https'));
+  keep(gateway.https);
+  const methods: Record<MethodName, SigningMethod> = {
     baseline,
     signOnly,
     transaction,
-    https: door.https,
-    send: door.send,
+    https: gateway.https,
+    send: gateway.send,
     ethers,
     article,
   };
 
-  for (const name of Object.keys(ways) as WayName[]) {
-    await ways[name].measure(Math.ceil(COUNTS[name] * (COMPILED.has(name) ? WARM_UP_COMPILED : WARM_UP)));
+  for (const name of Object.keys(methods) as MethodName[]) {
+    await methods[name].measure(Math.ceil(COUNTS[name] * (COMPILED.has(name) ? WARM_UP_COMPILED : WARM_UP)));
   }
   const rounds: Round[] = [];
   const database: number[] = [];
   for (let index = 0; index < ROUNDS; index++) {
-    rounds.push(await oneRound(ways, door, database));
+    rounds.push(await oneRound(methods, gateway, database));
     log(`signer: round ${index + 1} of ${ROUNDS}: ${roundText(rounds.at(-1)!)}`);
   }
   return figuresOf(rounds, database);
 }
 
-async function oneRound(ways: Record<WayName, Way>, door: DoorWays, database: number[]): Promise<Round> {
+async function oneRound(
+  methods: Record<MethodName, SigningMethod>,
+  gateway: GatewayMethods,
+  database: number[],
+): Promise<Round> {
   const round: Partial<Round> = {};
   let databaseSeconds = 0;
   for (let turn = 0; turn < TURNS; turn++) {
-    for (const name of Object.keys(ways) as WayName[]) {
+    for (const name of Object.keys(methods) as MethodName[]) {
       const signatures = COUNTS[name] / TURNS;
-      await ways[name].measure(Math.ceil(signatures * SETTLE));
-      const before = door.databaseCpuSeconds();
-      round[name] = together(round[name], await ways[name].measure(signatures));
-      if (name === 'https') databaseSeconds += door.databaseCpuSeconds() - before;
+      await methods[name].measure(Math.ceil(signatures * SETTLE));
+      const before = gateway.databaseCpuSeconds();
+      round[name] = addSamples(round[name], await methods[name].measure(signatures));
+      if (name === 'https') databaseSeconds += gateway.databaseCpuSeconds() - before;
     }
   }
   database.push((databaseSeconds / COUNTS.https) * 1e6);
@@ -161,11 +165,11 @@ const roundText = (round: Round) =>
 function figuresOf(rounds: readonly Round[], database: readonly number[]): Figure[] {
   const over = (value: (round: Round) => number) => median(rounds.map(value));
   return [
-    ...RATIOS.map(({ name, way, goal }): Figure => {
-      const value = over((round) => cpuMicroseconds(round.baseline) / cpuMicroseconds(round[way]));
+    ...RATIOS.map(({ name, method, goal }): Figure => {
+      const value = over((round) => cpuMicroseconds(round.baseline) / cpuMicroseconds(round[method]));
       return { name, value, goal: goal === undefined ? undefined : { comparison: '>=', value: goal } };
     }),
-    ...RATES.map(({ name, way }): Figure => ({ name, value: over((round) => rate(round[way])) })),
+    ...RATES.map(({ name, method }): Figure => ({ name, value: over((round) => rate(round[method])) })),
     { name: BASELINE_CPU, value: over((round) => cpuMicroseconds(round.baseline)) },
     { name: DATABASE_CPU, value: median(database) },
   ];

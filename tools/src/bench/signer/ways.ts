@@ -18,7 +18,7 @@ import { type Sample, sample } from './sample.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
 /** One method of signing with the same token. */
-export interface Way {
+export interface SigningMethod {
   measure(signatures: number): Promise<Sample>;
   stop(): Promise<void>;
 }
@@ -27,7 +27,7 @@ export interface Way {
 export const IN_FLIGHT = 64;
 
 /** Signs with the C baseline. The token must be unpacked. */
-export function baselineWay(program: string, token: TestToken): Way {
+export function baselineMethod(program: string, token: TestToken): SigningMethod {
   const { modulePath, tokenLabel, tokenSerial, pinFile } = token.options;
   const env = { ...process.env, SOFTHSM2_CONF: softHsmConfigFile(token.options.softhsm!.directory) };
   return {
@@ -41,12 +41,12 @@ export function baselineWay(program: string, token: TestToken): Way {
 }
 
 export interface InProcess {
-  readonly signOnly: Way;
-  readonly transaction: Way;
+  readonly signOnly: SigningMethod;
+  readonly transaction: SigningMethod;
 }
 
 /** Signs bare digests or whole transactions with the sidecar's HSM client and its child process. */
-export async function inProcessWays(token: TestToken): Promise<InProcess> {
+export async function inProcessMethods(token: TestToken): Promise<InProcess> {
   const before = new Set(descendants(process.pid));
   const hsm: HsmClient = await startHsm(token.options, pino({ level: 'silent' }));
   await until(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
@@ -58,13 +58,13 @@ export async function inProcessWays(token: TestToken): Promise<InProcess> {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6 + cpuSecondsOf(children);
   };
-  const way = (one: (index: number) => Promise<unknown>): Way => ({
+  const signingMethod = (one: (index: number) => Promise<unknown>): SigningMethod => ({
     measure: (signatures) => sample(signatures, cpu, () => inParallel(signatures, IN_FLIGHT, one)),
     stop: () => hsm.stop(),
   });
   return {
-    signOnly: way(() => hsm.sign(keyId, randomBytes(32))),
-    transaction: way((nonce) => signTransaction(hsm, account, body, nonce)),
+    signOnly: signingMethod(() => hsm.sign(keyId, randomBytes(32))),
+    transaction: signingMethod((nonce) => signTransaction(hsm, account, body, nonce)),
   };
 }
 
@@ -72,7 +72,7 @@ export async function inProcessWays(token: TestToken): Promise<InProcess> {
  * Signs with ethers (ethers-main.ts). The token must be unpacked. @param article derive a key and log in for each
  * request
  */
-export function ethersWay(token: TestToken, article: boolean): Way {
+export function ethersMethod(token: TestToken, article: boolean): SigningMethod {
   const program = fileURLToPath(new URL('./ethers-main.ts', import.meta.url));
   const env = { ...process.env, SOFTHSM2_CONF: softHsmConfigFile(token.options.softhsm!.directory) };
   const child: ChildProcess = spawn(process.execPath, [program], { env, stdio: ['pipe', 'pipe', 'inherit'] });

@@ -33,30 +33,30 @@ export interface Manifest {
 const RBAC = 'rbac.authorization.k8s.io';
 
 /** RBAC for the cluster's add-ons. It must be applied before they start. */
-export function rightsManifests(dns: ClusterDns): Manifest[] {
-  const look = ['get', 'list', 'watch'];
+export function rbacManifests(dns: ClusterDns): Manifest[] {
+  const readVerbs = ['get', 'list', 'watch'];
   return [
-    ...rights(
+    ...clusterRoleWithBinding(
       'kube-network-policies',
       { kind: 'ServiceAccount', name: 'kube-network-policies', namespace: 'kube-system' },
       [
-        { apiGroups: [''], resources: ['pods', 'namespaces', 'nodes'], verbs: look },
-        { apiGroups: ['networking.k8s.io'], resources: ['networkpolicies'], verbs: look },
+        { apiGroups: [''], resources: ['pods', 'namespaces', 'nodes'], verbs: readVerbs },
+        { apiGroups: ['networking.k8s.io'], resources: ['networkpolicies'], verbs: readVerbs },
       ],
     ),
-    ...rights('volume-provisioner', { kind: 'User', name: 'volume-provisioner', apiGroup: RBAC }, [
-      { apiGroups: [''], resources: ['persistentvolumeclaims'], verbs: look },
-      { apiGroups: [''], resources: ['persistentvolumes'], verbs: [...look, 'create', 'delete'] },
-      { apiGroups: ['storage.k8s.io'], resources: ['storageclasses'], verbs: look },
+    ...clusterRoleWithBinding('volume-provisioner', { kind: 'User', name: 'volume-provisioner', apiGroup: RBAC }, [
+      { apiGroups: [''], resources: ['persistentvolumeclaims'], verbs: readVerbs },
+      { apiGroups: [''], resources: ['persistentvolumes'], verbs: [...readVerbs, 'create', 'delete'] },
+      { apiGroups: ['storage.k8s.io'], resources: ['storageclasses'], verbs: readVerbs },
     ]),
-    ...rights('system:coredns', { kind: 'ServiceAccount', name: 'coredns', namespace: dns.namespace }, [
-      { apiGroups: [''], resources: ['endpoints', 'services', 'pods', 'namespaces'], verbs: look },
-      { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: look },
+    ...clusterRoleWithBinding('system:coredns', { kind: 'ServiceAccount', name: 'coredns', namespace: dns.namespace }, [
+      { apiGroups: [''], resources: ['endpoints', 'services', 'pods', 'namespaces'], verbs: readVerbs },
+      { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: readVerbs },
     ]),
   ];
 }
 
-function rights(name: string, subject: Subject, rules: RbacRule[]): Manifest[] {
+function clusterRoleWithBinding(name: string, subject: Subject, rules: RbacRule[]): Manifest[] {
   return [
     {
       path: `/apis/${RBAC}/v1/clusterroles/${name}`,

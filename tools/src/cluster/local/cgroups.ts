@@ -34,7 +34,7 @@ function folders(layout: Hierarchies, name: string): string[] {
 }
 
 /** Creates the cluster's cgroup in every hierarchy. The kubelet puts all pods below it. */
-export async function makeCgroups(layout: Hierarchies, name: string): Promise<void> {
+export async function createCgroups(layout: Hierarchies, name: string): Promise<void> {
   if (layout.version === 2) await enableControllers();
   for (const folder of folders(layout, name)) {
     await mkdir(folder, { recursive: true });
@@ -49,9 +49,9 @@ export async function makeCgroups(layout: Hierarchies, name: string): Promise<vo
 
 /** Delegates all controllers to child cgroups. With v2, a child has only the controllers that its parent enables. */
 async function enableControllers(): Promise<void> {
-  const words = async (file: string) => (await readFile(join(ROOT, file), 'utf8')).trim().split(' ');
-  const enabled = await words('cgroup.subtree_control');
-  for (const controller of await words('cgroup.controllers')) {
+  const readList = async (file: string) => (await readFile(join(ROOT, file), 'utf8')).trim().split(' ');
+  const enabled = await readList('cgroup.subtree_control');
+  for (const controller of await readList('cgroup.controllers')) {
     if (enabled.includes(controller)) continue;
     // A controller that cannot be enabled may not be needed. The kubelet reports any that it lacks.
     await writeFile(join(ROOT, 'cgroup.subtree_control'), `+${controller}`).catch(() => {});

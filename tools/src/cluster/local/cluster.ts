@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import type { ClusterDns, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
 import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
-import { end, isAlive } from '@quorum-operator/common/test/programs/process.ts';
+import { isAlive, killProcess } from '@quorum-operator/common/test/programs/process.ts';
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { hierarchies, removeCgroups } from './cgroups.ts';
 import { COMPONENTS, NODE_COMPONENTS } from './components.ts';
 import { type Images, imagesOf, loadImages } from './images.ts';
-import { furtherNodes, KUBE_DNS, type Layout, layout } from './layout.ts';
-import { firstProcess } from './namespaces.ts';
+import { additionalNodes, KUBE_DNS, type Layout, layout } from './layout.ts';
+import { nodeInitPid } from './namespaces.ts';
 import { componentAlive } from './runner.ts';
 import { type ClusterState, readState, unregister } from './state.ts';
 import { start } from './up.ts';
@@ -34,7 +34,7 @@ export async function localStatus(name: string): Promise<LocalStatus> {
   for (const component of COMPONENTS) {
     if (!(await componentAlive(paths, state.anchor, component))) dead.push(component);
   }
-  for (const node of furtherNodes(paths, state.nodes - 1)) {
+  for (const node of additionalNodes(paths, state.nodes - 1)) {
     for (const component of NODE_COMPONENTS) {
       if (!(await componentAlive(node, state.anchor, component))) dead.push(`${component} of ${node.node}`);
     }
@@ -103,8 +103,8 @@ export async function localDown(name: string, log: Log): Promise<void> {
 
 /** Returns a `ctr images` runner for each node. */
 async function imagesOfNodes(state: ClusterState): Promise<Images[]> {
-  const further = furtherNodes(layout(state.name), state.nodes - 1);
-  return [undefined, ...(await Promise.all(further.map(firstProcess)))].map((first) => imagesOf(state.anchor, first));
+  const additional = additionalNodes(layout(state.name), state.nodes - 1);
+  return [undefined, ...(await Promise.all(additional.map(nodeInitPid)))].map((first) => imagesOf(state.anchor, first));
 }
 
 /** Imports docker-archive tarballs into each node's containerd, skipping image names that it already has. */
@@ -150,10 +150,10 @@ async function remove(paths: Layout): Promise<void> {
 async function stop(paths: Layout): Promise<void> {
   const state = await readState(paths.state);
   if (state) {
-    await end(state.anchor);
-    await end(state.maker);
+    await killProcess(state.anchor);
+    await killProcess(state.maker);
   }
-  for (const { cgroup } of [paths, ...furtherNodes(paths, (state?.nodes ?? 1) - 1)]) {
+  for (const { cgroup } of [paths, ...additionalNodes(paths, (state?.nodes ?? 1) - 1)]) {
     await removeCgroups(await hierarchies(), cgroup);
   }
   await unregister(paths.name);

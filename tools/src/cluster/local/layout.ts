@@ -88,7 +88,7 @@ export function layout(name: string): Layout {
 }
 
 /** Returns the layouts of the nodes after the first, each in a subfolder of the cluster's folder. */
-export function furtherNodes({ name, directory }: Layout, count: number): NodeLayout[] {
+export function additionalNodes({ name, directory }: Layout, count: number): NodeLayout[] {
   return Array.from({ length: count }, (_, at) => nodeLayout(name, at + 1, join(directory, 'nodes', `${at + 2}`)));
 }
 

@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { end, findProgram, type ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
+import { findProgram, killProcess, type ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
 import { expect, test } from 'vitest';
-import { furtherNodes, layout } from './layout.ts';
+import { additionalNodes, layout } from './layout.ts';
 import { inside, linkNodes, prepareNetwork, startAnchor, startNodeNamespaces } from './namespaces.ts';
 
 const [unshare, catatonit, ip] = await Promise.all(['unshare', 'catatonit', 'ip'].map((name) => findProgram(name)));
@@ -16,17 +16,17 @@ test.skipIf(!possible)(
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'nodes-'));
     const paths = layout('nodes-test');
-    const further = furtherNodes(paths, 2).map((node) => ({ ...node, pids: join(folder, `${node.index}`) }));
+    const additional = additionalNodes(paths, 2).map((node) => ({ ...node, pids: join(folder, `${node.index}`) }));
     const started: ProcessIdentity[] = [];
     try {
       const programs = { unshare: unshare!, catatonit: catatonit! };
       const anchor = await startAnchor(programs, join(folder, 'log'), async (maker) => void started.push(maker));
       started.unshift(anchor);
       await prepareNetwork(anchor, paths.address);
-      const all: { node: typeof paths | (typeof further)[0]; first: number | undefined }[] = [
+      const all: { node: typeof paths | (typeof additional)[0]; first: number | undefined }[] = [
         { node: paths, first: undefined },
       ];
-      for (const node of further) {
+      for (const node of additional) {
         await mkdir(node.pids);
         const first = await startNodeNamespaces(anchor, node);
         await prepareNetwork(anchor, node.address, first);
@@ -45,12 +45,12 @@ test.skipIf(!possible)(
         }
       }
       // "Connection refused" proves a round trip, because only the target node can send the reset.
-      const refused = `exec 3<>/dev/tcp/${further[1]!.address}/9 2>&1`;
+      const refused = `exec 3<>/dev/tcp/${additional[1]!.address}/9 2>&1`;
       await expect(at(1, 'bash', '-c', refused)).rejects.toThrow(/Connection refused/);
-      await end(anchor);
+      await killProcess(anchor);
       await expect(at(1, 'true')).rejects.toThrow();
     } finally {
-      for (const one of started) await end(one);
+      for (const one of started) await killProcess(one);
       await rm(folder, { recursive: true, force: true });
     }
   },

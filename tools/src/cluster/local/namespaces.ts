@@ -70,7 +70,7 @@ async function runInside(place: string[], args: string[], input?: string): Promi
 const firstFile = (node: NodeLayout) => join(node.pids, 'first');
 
 /** Reads the pid of an additional node's init process, in the cluster's pid namespace. */
-export async function firstProcess(node: NodeLayout): Promise<number> {
+export async function nodeInitPid(node: NodeLayout): Promise<number> {
   return Number((await readFile(firstFile(node), 'utf8')).trim());
 }
 
@@ -85,7 +85,7 @@ export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLay
   let pid = 0;
   await until(
     async () => {
-      pid = await firstProcess(node).catch(() => 0);
+      pid = await nodeInitPid(node).catch(() => 0);
       const name = await readFile(`/proc/${anchor.pid}/root/proc/${pid}/comm`, 'utf8').catch(() => '');
       return pid > 0 && name.trim() === 'sleep';
     },
@@ -98,7 +98,7 @@ export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLay
  * The kubelet requires these kernel settings, which are not namespaced. Files with the required values are bind-mounted
  * over them, so the host keeps its own.
  */
-const SHOWN_SETTINGS = { 'vm/overcommit_memory': '1', 'kernel/panic': '10', 'kernel/panic_on_oops': '1' };
+const KUBELET_SYSCTLS = { 'vm/overcommit_memory': '1', 'kernel/panic': '10', 'kernel/panic_on_oops': '1' };
 
 /** Creates the cluster's private mounts. */
 export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgroups: Hierarchies): Promise<void> {
@@ -109,7 +109,7 @@ export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgro
     // Otherwise runc also creates cgroups in the unified hierarchy, outside the cluster's cgroup.
     await runInside(inside(anchor), ['umount', cgroups.hybrid]);
   }
-  for (const [setting, value] of Object.entries(SHOWN_SETTINGS)) {
+  for (const [setting, value] of Object.entries(KUBELET_SYSCTLS)) {
     const file = join(paths.sysctl, basename(setting));
     await mkdir(paths.sysctl, { recursive: true });
     await writeFile(file, `${value}\n`);
@@ -159,16 +159,16 @@ interface PlacedNode {
  * kernel may lack bridges and a third node must not forward or filter their traffic.
  */
 export async function linkNodes(anchor: ProcessIdentity, one: PlacedNode, other: Required<PlacedNode>): Promise<void> {
-  const cable = `link add ${interfaceTo(other.node)} type veth peer name ${interfaceTo(one.node)} netns ${other.first}`;
+  const veth = `link add ${interfaceTo(other.node)} type veth peer name ${interfaceTo(one.node)} netns ${other.first}`;
   const ip = (at: PlacedNode, lines: string[]) =>
     runInside(inside(anchor, at.first), ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
-  await ip(one, [cable, ...wayTo(one.node, other.node)]);
-  await ip(other, wayTo(other.node, one.node));
+  await ip(one, [veth, ...routeTo(one.node, other.node)]);
+  await ip(other, routeTo(other.node, one.node));
 }
 
 const interfaceTo = ({ index }: NodeLayout) => `to-node${index + 1}`;
 
-function wayTo(from: NodeLayout, to: NodeLayout): string[] {
+function routeTo(from: NodeLayout, to: NodeLayout): string[] {
   const device = interfaceTo(to);
   return [
     `addr add ${from.address} peer ${to.address} dev ${device}`,

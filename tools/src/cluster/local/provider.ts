@@ -7,11 +7,11 @@ import { layout } from './layout.ts';
 /** Opens the named local cluster, starting it if needed. */
 export async function openLocal(name: string, log: Log, options: LocalOptions): Promise<Cluster> {
   await localUp(name, log, options);
-  return presentLocal(name, log);
+  return localClusterHandle(name, log);
 }
 
 /** Returns a handle for the named local cluster without starting it. */
-export function presentLocal(name: string, log: Log): Cluster {
+export function localClusterHandle(name: string, log: Log): Cluster {
   const { kubeconfig, auditLog } = layout(name);
   return {
     ...clusterCommands({ kubeconfig }, log),

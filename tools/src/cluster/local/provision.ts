@@ -2,10 +2,10 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PersistentVolumeClaim, StorageClass } from '@quorum-operator/common/kube/manifests.ts';
 import type { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
-import { isWanted, persistentVolume, volumeName } from './volumes.ts';
+import { persistentVolume, shouldProvision, volumeName } from './volumes.ts';
 
 /** Location of a cluster's volumes. */
-export interface VolumePlace {
+export interface VolumeLocation {
   /** Parent folder of all volumes. */
   readonly volumes: string;
   /** Default node, for a volume whose claim has no selected node. */
@@ -20,14 +20,14 @@ export interface VolumePlace {
 export async function provision(
   rest: Rest,
   claim: PersistentVolumeClaim,
-  { volumes, node }: VolumePlace,
+  { volumes, node }: VolumeLocation,
   fill?: (folder: string) => Promise<void>,
 ): Promise<string | undefined> {
   if (!claim.spec.storageClassName || claim.spec.volumeName) return undefined;
   const reply = await rest.request('GET', `/apis/storage.k8s.io/v1/storageclasses/${claim.spec.storageClassName}`);
   if (reply.status !== 200) return undefined;
   const storageClass = reply.json() as StorageClass;
-  if (!isWanted(claim, storageClass)) return undefined;
+  if (!shouldProvision(claim, storageClass)) return undefined;
   const folder = join(volumes, volumeName(claim));
   await mkdir(folder, { recursive: true });
   await chmod(folder, 0o777); // pods without an fsGroup may run as any user

@@ -11,7 +11,7 @@ export class Runner<Component extends string> {
   readonly #paths: NodeLayout;
   readonly #anchor: ProcessIdentity;
   readonly #command: (component: Component) => string[];
-  readonly #place: string[];
+  readonly #nsenter: string[];
 
   /** `first` is the init process of an additional node; see namespaces.ts. */
   constructor(
@@ -23,14 +23,14 @@ export class Runner<Component extends string> {
     this.#paths = paths;
     this.#anchor = anchor;
     this.#command = command;
-    this.#place = inside(anchor, first);
+    this.#nsenter = inside(anchor, first);
   }
 
   /** Starts a component in a new session and writes its pid file. */
   async spawn(component: Component, listener?: number): Promise<void> {
     const log = openSync(join(this.#paths.logs, `${component}.log`), 'a');
     const [program, ...rest] = [
-      ...this.#place,
+      ...this.#nsenter,
       ...['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@"'],
       join(this.#paths.pids, component),
       ...this.#command(component),
@@ -44,13 +44,13 @@ export class Runner<Component extends string> {
       child.on('exit', resolve);
     });
     closeSync(log);
-    if (code !== 0) throw new Error(`${component} could not be started: ${await this.#lastWords(component)}`);
+    if (code !== 0) throw new Error(`${component} could not be started: ${await this.#logTail(component)}`);
   }
 
   /** Stops a component and waits for it to exit. */
   async stop(component: Component): Promise<void> {
     const file = join(this.#paths.pids, component);
-    const [command, ...rest] = [...this.#place, 'sh', '-c', 'kill "$(cat "$0")"', file];
+    const [command, ...rest] = [...this.#nsenter, 'sh', '-c', 'kill "$(cat "$0")"', file];
     await run(command!, rest, { env: ENVIRONMENT });
     const gone = async () => !(await componentAlive(this.#paths, this.#anchor, component));
     await until(gone, { timeoutMs: 20_000, what: `${component} to exit` });
@@ -69,18 +69,18 @@ export class Runner<Component extends string> {
         { timeoutMs, everyMs: 100, what: component },
       );
     } catch (error) {
-      throw new Error(`${(error as Error).message}:\n${await this.#lastWords(component)}`);
+      throw new Error(`${(error as Error).message}:\n${await this.#logTail(component)}`);
     }
-    if (dead) throw new Error(`${component} exited:\n${await this.#lastWords(component)}`);
+    if (dead) throw new Error(`${component} exited:\n${await this.#logTail(component)}`);
   }
 
   /** Runs ctr against the node's containerd. @throws CommandError, also while containerd is starting */
   async ctr(program: string, ...args: string[]): Promise<boolean> {
-    const [command, ...rest] = [...this.#place, program, '--address', CONTAINERD_SOCKET, ...args];
+    const [command, ...rest] = [...this.#nsenter, program, '--address', CONTAINERD_SOCKET, ...args];
     return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 30_000 })).code === 0;
   }
 
-  async #lastWords(component: Component): Promise<string> {
+  async #logTail(component: Component): Promise<string> {
     const file = join(this.#paths.logs, `${component}.log`);
     const text = await readFile(file, 'utf8').catch(() => '');
     return [...text.trim().split('\n').slice(-8), `(full log: ${file})`].join('\n');

@@ -8,7 +8,7 @@ import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { type Log, snapshotCrds } from '@quorum-operator/common/test/programs/tools.ts';
 import { PROVISIONER } from './layout.ts';
 import { copyPaused } from './paused-copy.ts';
-import { provision, type VolumePlace } from './provision.ts';
+import { provision, type VolumeLocation } from './provision.ts';
 import { PROVISIONED_BY, volumeName } from './volumes.ts';
 
 const API = '/apis/snapshot.storage.k8s.io/v1';
@@ -42,22 +42,22 @@ interface Content {
 export class SnapshotDriver {
   readonly #cluster: Pick<Cluster, 'kubectl'>;
   readonly #rest: Rest;
-  readonly #place: VolumePlace;
+  readonly #location: VolumeLocation;
   readonly #log: Log;
   readonly #closed = new AbortController();
   #loop: Promise<void> = Promise.resolve();
 
-  private constructor(cluster: Pick<Cluster, 'kubectl'>, rest: Rest, place: VolumePlace, log: Log) {
+  private constructor(cluster: Pick<Cluster, 'kubectl'>, rest: Rest, place: VolumeLocation, log: Log) {
     this.#cluster = cluster;
     this.#rest = rest;
-    this.#place = place;
+    this.#location = place;
     this.#log = log;
   }
 
   /** @param place for a local cluster, its layout */
   static async open(
     cluster: Pick<Cluster, 'kubectl' | 'kubeconfig'>,
-    place: VolumePlace,
+    place: VolumeLocation,
     log: Log,
   ): Promise<SnapshotDriver> {
     const files = (await snapshotCrds()).map((file) => `--filename=${file}`);
@@ -87,19 +87,19 @@ export class SnapshotDriver {
 
   /** Returns the folder of one snapshot, or their parent folder. */
   #folder(uid = ''): string {
-    return join(dirname(this.#place.volumes), 'snapshots', uid);
+    return join(dirname(this.#location.volumes), 'snapshots', uid);
   }
 
   /** Reconciles everything in each round, so that failures are retried. */
   async #run(): Promise<void> {
-    let told = '';
+    let lastFailure = '';
     while (!this.#closed.signal.aborted) {
       const failure = await this.#round().then(
         () => '',
         (error: Error) => error.message,
       );
-      if (failure !== '' && failure !== told) this.#log(`snapshots: ${failure}`);
-      told = failure;
+      if (failure !== '' && failure !== lastFailure) this.#log(`snapshots: ${failure}`);
+      lastFailure = failure;
       await sleep(500);
     }
   }
@@ -113,7 +113,7 @@ export class SnapshotDriver {
       const { status, spec } = snapshot;
       if (status?.readyToUse || (spec.volumeSnapshotClassName ?? CLASS) !== CLASS) continue;
       await this.#take(snapshot).catch(async (error: Error) => {
-        await this.#tell(snapshot, { readyToUse: false, error: { message: error.message } });
+        await this.#writeStatus(snapshot, { readyToUse: false, error: { message: error.message } });
         throw error;
       });
     }
@@ -136,7 +136,7 @@ export class SnapshotDriver {
     const began = performance.now();
     await rm(this.#folder(uid), { recursive: true, force: true }); // left by an interrupted attempt
     const creationTime = new Date().toISOString();
-    await copyPaused(join(this.#place.volumes, volume.metadata.name), this.#folder(uid));
+    await copyPaused(join(this.#location.volumes, volume.metadata.name), this.#folder(uid));
     const content = `snapcontent-${uid}`;
     await this.#rest.apply(`${API}/volumesnapshotcontents/${content}`, {
       apiVersion: 'snapshot.storage.k8s.io/v1',
@@ -151,7 +151,7 @@ export class SnapshotDriver {
       },
     });
     await this.#patchStatus(`${API}/volumesnapshotcontents/${content}`, { snapshotHandle: uid, readyToUse: true });
-    await this.#tell(snapshot, {
+    await this.#writeStatus(snapshot, {
       boundVolumeSnapshotContentName: content,
       creationTime,
       readyToUse: true,
@@ -175,7 +175,7 @@ export class SnapshotDriver {
     const made = await this.#rest.request('GET', `/api/v1/persistentvolumes/${volumeName(claim)}`);
     if (made.status !== 404) return;
     const copy = `${this.#folder(from.metadata.uid)}/.`;
-    const what = await provision(this.#rest, claim, this.#place, async (folder) => {
+    const what = await provision(this.#rest, claim, this.#location, async (folder) => {
       await run('cp', ['-a', copy, folder]);
     });
     if (what) this.#log(`snapshots: restored ${what} from ${dataSource.name}`);
@@ -190,7 +190,7 @@ export class SnapshotDriver {
     await this.#rest.request('DELETE', `${API}/volumesnapshotcontents/${metadata.name}`);
   }
 
-  #tell({ metadata }: Snapshot, status: SnapshotStatus): Promise<void> {
+  #writeStatus({ metadata }: Snapshot, status: SnapshotStatus): Promise<void> {
     return this.#patchStatus(`${API}/namespaces/${metadata.namespace}/volumesnapshots/${metadata.name}`, status);
   }
 

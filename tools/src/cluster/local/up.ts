@@ -13,14 +13,14 @@ import {
   dnsManifests,
   type Manifest,
   networkPolicyManifests,
-  rightsManifests,
+  rbacManifests,
   storageManifests,
 } from './addons.ts';
-import { hierarchies, makeCgroups } from './cgroups.ts';
+import { createCgroups, hierarchies } from './cgroups.ts';
 import { type Component, command, type NodeComponent, nodeCommand } from './components.ts';
 import { writeConfigs, writeNodeConfigs } from './configs.ts';
 import { imagesOf, loadImages, pauseImage, shareImages } from './images.ts';
-import { furtherNodes, type Layout, layout, type NodeLayout } from './layout.ts';
+import { additionalNodes, type Layout, layout, type NodeLayout } from './layout.ts';
 import {
   divertPolicyTraffic,
   linkNodes,
@@ -86,20 +86,20 @@ export async function start(
   const programs = await clusterPrograms(log);
   const started = Date.now();
   const paths = layout(name);
-  const further = furtherNodes(paths, nodes - 1);
+  const additional = additionalNodes(paths, nodes - 1);
   await register(name, paths.directory);
   await Promise.all(
     [join(paths.auditLog, '..'), paths.etcd, paths.sysctl, paths.volumes]
-      .concat([paths, ...further].flatMap(nodeFolders))
+      .concat([paths, ...additional].flatMap(nodeFolders))
       .map((folder) => mkdir(folder, { recursive: true })),
   );
   const cgroups = await hierarchies();
   const [credentials] = await Promise.all([
-    writeCredentials(paths, further),
+    writeCredentials(paths, additional),
     writeConfigs(paths),
-    ...[paths, ...further].flatMap((node) => [
+    ...[paths, ...additional].flatMap((node) => [
       writeNodeConfigs(node, programs, dns.domain),
-      makeCgroups(cgroups, node.cgroup),
+      createCgroups(cgroups, node.cgroup),
     ]),
   ]);
   let state: ClusterState | undefined;
@@ -116,10 +116,10 @@ export async function start(
   await prepareMounts(anchor, paths, cgroups);
   await prepareNetwork(anchor, paths.address);
   const firsts = [];
-  for (const node of further) firsts.push(await startNodeNamespaces(anchor, node));
-  await prepareFurther(anchor, paths, further, firsts);
+  for (const node of additional) firsts.push(await startNodeNamespaces(anchor, node));
+  await prepareAdditionalNodes(anchor, paths, additional, firsts);
 
-  const cluster = new Starter(paths, programs, anchor, further, firsts);
+  const cluster = new Starter(paths, programs, anchor, additional, firsts);
   state.port = await cluster.forward();
   await writeFile(paths.kubeconfig, hostKubeconfig(paths, state.port, credentials), { mode: 0o600 });
   const rest = new Rest({ server: `https://127.0.0.1:${state.port}`, ca: credentials.ca, user: credentials.admin });
@@ -143,13 +143,13 @@ function nodeFolders(node: NodeLayout): string[] {
 }
 
 /** Sets up mounts and networking of the additional nodes. `firsts` are the pids of their init processes. */
-async function prepareFurther(
+async function prepareAdditionalNodes(
   anchor: ProcessIdentity,
   paths: Layout,
-  further: readonly NodeLayout[],
+  additional: readonly NodeLayout[],
   firsts: readonly number[],
 ): Promise<void> {
-  const all = [paths, ...further].map((node, at) => ({ node, first: at === 0 ? undefined : firsts[at - 1]! }));
+  const all = [paths, ...additional].map((node, at) => ({ node, first: at === 0 ? undefined : firsts[at - 1]! }));
   for (const [at, { node, first }] of all.entries()) {
     if (first === undefined) continue;
     await prepareNodeMounts(anchor, node, first);
@@ -176,23 +176,23 @@ class Starter {
   readonly #programs: Programs;
   readonly #anchor: ProcessIdentity;
   readonly #first: Runner<Component>;
-  readonly #further: readonly Runner<NodeComponent>[];
-  readonly #furtherPaths: readonly NodeLayout[];
+  readonly #additional: readonly Runner<NodeComponent>[];
+  readonly #additionalPaths: readonly NodeLayout[];
   readonly #divert: () => Promise<void>;
 
   constructor(
     paths: Layout,
     programs: Programs,
     anchor: ProcessIdentity,
-    further: readonly NodeLayout[],
+    additional: readonly NodeLayout[],
     firsts: readonly number[],
   ) {
     this.#paths = paths;
     this.#programs = programs;
     this.#anchor = anchor;
     this.#first = new Runner(paths, anchor, (component) => command(component, paths, programs), undefined);
-    this.#furtherPaths = further;
-    this.#further = further.map(
+    this.#additionalPaths = additional;
+    this.#additional = additional.map(
       (node, at) => new Runner(node, anchor, (component) => nodeCommand(component, node, programs), firsts[at]),
     );
     this.#divert = async () => {
@@ -201,7 +201,7 @@ class Starter {
   }
 
   get #all(): readonly Pick<Runner<NodeComponent>, 'spawn' | 'wait' | 'ctr'>[] {
-    return [this.#first, ...this.#further];
+    return [this.#first, ...this.#additional];
   }
 
   /** Forwards a host port to the API server and returns the port. */
@@ -225,9 +225,9 @@ class Starter {
     const load = ['--namespace', 'k8s.io', 'images', 'import', pause];
     await this.#first.wait('containerd', 60_000, () => this.#first.ctr(ctr, ...load));
     if (images.length > 0) await loadImages(imagesOf(this.#anchor), images);
-    if (this.#further.length > 0) {
+    if (this.#additional.length > 0) {
       await this.#first.stop('containerd');
-      for (const node of this.#furtherPaths) await shareImages(this.#paths, node);
+      for (const node of this.#additionalPaths) await shareImages(this.#paths, node);
       for (const node of this.#all) await node.spawn('containerd');
       for (const node of this.#all) await node.wait('containerd', 60_000, () => node.ctr(ctr, 'version'));
     }
@@ -237,7 +237,7 @@ class Starter {
   }
 
   async nodes(rest: Rest, dns: ClusterDns): Promise<void> {
-    for (const { path, object } of [...rightsManifests(dns), ...storageManifests()]) await rest.apply(path, object);
+    for (const { path, object } of [...rbacManifests(dns), ...storageManifests()]) await rest.apply(path, object);
     await this.#first.spawn('kube-controller-manager');
     await this.#first.spawn('kube-scheduler');
     for (const node of this.#all) {
@@ -250,7 +250,7 @@ class Starter {
       ...dnsManifests(this.#programs.coredns, dns),
     ];
     for (const { path, object } of addons) await rest.apply(path, object);
-    const names = [this.#paths, ...this.#furtherPaths].map(({ node }) => node);
+    const names = [this.#paths, ...this.#additionalPaths].map(({ node }) => node);
     for (const [at, name] of names.entries()) {
       await this.#all[at]!.wait('kubelet', 180_000, async () => {
         const node: KubeNode = (await rest.request('GET', `/api/v1/nodes/${name}`)).json();

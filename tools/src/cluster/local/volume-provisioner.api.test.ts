@@ -48,22 +48,22 @@ test('provisions a claim that predates its start, and retries after a failure', 
   const since = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'since' } };
   await rest.apply(`/api/v1/namespaces/${name}/configmaps/since`, since);
 
-  let said = '';
+  let stderr = '';
   const provisioner = spawn(process.execPath, [SCRIPT, kubeconfig, volumes, 'node'], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   onTestFinished(() => void provisioner.kill('SIGKILL'));
   provisioner.stderr.on('data', (chunk) => {
-    said += chunk;
+    stderr += chunk;
   });
-  const says = (text: string) =>
-    until(async () => said.includes(text), { timeoutMs: 50_000, what: `"${text}", which is not in: ${said}` });
+  const waitForLog = (text: string) =>
+    until(async () => stderr.includes(text), { timeoutMs: 50_000, what: `"${text}", which is not in: ${stderr}` });
 
-  await says('ENOTDIR');
+  await waitForLog('ENOTDIR');
   await rm(volumes);
   await mkdir(volumes);
-  await says(`created ${name}/before`);
+  await waitForLog(`created ${name}/before`);
   await claim('after');
-  await says(`created ${name}/after`);
+  await waitForLog(`created ${name}/after`);
   expect(await readdir(volumes)).toHaveLength(2);
 }, 200_000);

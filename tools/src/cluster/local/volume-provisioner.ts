@@ -40,7 +40,7 @@ class Provisioner {
         for (const object of items) await handle(object);
         let queue = Promise.resolve();
         const failed = (error: Error) => {
-          say(`${path}: ${error.message}`);
+          log(`${path}: ${error.message}`);
           again.abort();
         };
         const onEvent = ({ type, object }: { type: string; object: T }) => {
@@ -50,7 +50,7 @@ class Provisioner {
         const query = `watch=1&timeoutSeconds=600&resourceVersion=${metadata.resourceVersion}`;
         await this.#rest.watch(`${path}?${query}`, onEvent, again.signal);
       } catch (error) {
-        if (!again.signal.aborted) say(`${path}: ${(error as Error).message}`);
+        if (!again.signal.aborted) log(`${path}: ${(error as Error).message}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
@@ -60,7 +60,7 @@ class Provisioner {
     // A claim with a data source must not get an empty volume. snapshots.ts provisions it.
     if (claim.spec.dataSource) return;
     const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
-    if (made) say(`created ${made}`);
+    if (made) log(`created ${made}`);
   }
 
   async #reclaim(volume: PersistentVolume): Promise<void> {
@@ -69,11 +69,11 @@ class Provisioner {
     await rm(folder, { recursive: true, force: true });
     const reply = await this.#rest.request('DELETE', `/api/v1/persistentvolumes/${volume.metadata.name}`);
     if (reply.status >= 300 && reply.status !== 404) throw new Error(`delete ${volume.metadata.name}: ${reply.status}`);
-    say(`removed ${volume.metadata.name}`);
+    log(`removed ${volume.metadata.name}`);
   }
 }
 
-function say(line: string): void {
+function log(line: string): void {
   process.stderr.write(`${new Date().toISOString()} ${line}\n`);
 }
 

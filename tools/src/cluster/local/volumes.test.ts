@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@quorum-operator/common/kube/manifests.ts';
 import type { ObjectMeta } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, test } from 'vitest';
-import { isWanted, persistentVolume, reclaimable } from './volumes.ts';
+import { persistentVolume, reclaimable, shouldProvision } from './volumes.ts';
 
 const uid = '0e3f6c1a-9d53-4b5e-8f6c-2f1f4a1c7b11';
 const standard: StorageClass = {
@@ -50,7 +50,7 @@ describe('provisioning', () => {
     ['ignores a claim that is being deleted', claim({ metadata: { deletionTimestamp: 'now' } }), standard, false],
     ['ignores a claim for a block device', claim({ spec: { volumeMode: 'Block' } }), standard, false],
   ] as const)('%s', (_, what, storageClass, wanted) => {
-    expect(isWanted(what, storageClass)).toBe(wanted);
+    expect(shouldProvision(what, storageClass)).toBe(wanted);
   });
 });
 

@@ -9,7 +9,7 @@ export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
  * Whether to provision a claim now: it has a local class, is unbound and, with WaitForFirstConsumer, has a selected
  * node.
  */
-export function isWanted(claim: PersistentVolumeClaim, storageClass: StorageClass): boolean {
+export function shouldProvision(claim: PersistentVolumeClaim, storageClass: StorageClass): boolean {
   if (storageClass.provisioner !== PROVISIONER) return false;
   if (claim.spec.volumeName || claim.metadata.deletionTimestamp) return false;
   if (claim.spec.volumeMode === 'Block') return false;

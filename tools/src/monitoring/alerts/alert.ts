@@ -11,10 +11,10 @@ export interface Alert {
   /** Prometheus template that names the affected node or member. */
   readonly summary: string;
   /** The alert's description, and the first paragraph of its runbook. */
-  readonly means: string;
+  readonly description: string;
   /** Diagnostic queries and commands. */
-  readonly see: readonly string[];
-  readonly todo: string;
+  readonly diagnostics: readonly string[];
+  readonly remediation: string;
 }
 
 /** Template that names the affected node. */

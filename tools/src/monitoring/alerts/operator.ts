@@ -10,15 +10,16 @@ export const operatorAlerts: readonly Alert[] = [
     expr: 'max by (name) (max_over_time(leader_election_master_status{name="quorum-operator"}[7d:10m])) unless max by (name) (leader_election_master_status{name="quorum-operator"}) == 1',
     for: '5m',
     summary: 'The operator is down or not scraped: no scraped replica holds the Lease {{ $labels.name }}',
-    means:
+    description:
       'No operator replica has been the leader for five minutes, or Prometheus cannot scrape the leader. Nodes keep running without the operator, but backups do not start, certificates are not renewed and a halted chain is not restarted. Alerts for backups, certificates, attestations, controls and transitions cannot fire, because they use the operator’s metrics.',
-    see: [
+    diagnostics: [
       'kubectl -n quorum-system get deployment,pods,lease',
       'kubectl -n quorum-system describe pods -l app.kubernetes.io/name=quorum-operator',
       'kubectl -n quorum-system logs deployment/quorum-operator --since=10m',
       'leader_election_master_status{name="quorum-operator"}',
     ],
-    todo: '- If there are no pods, check whether the Deployment was scaled down or deleted.\n- If the pods do not start, read their events.\n- If the pods run but none is the leader, read their logs. Usually the API server is unavailable or an RBAC permission is missing.\n- If the Lease is being renewed, the operator works but is not scraped. See `monitoring.namespace` in [Metrics](../../logging.md#metrics).\n\nDo not restart nodes. On a chain with minutes between blocks, QuorumChainStalled can be a false alarm until the operator is back.',
+    remediation:
+      '- If there are no pods, check whether the Deployment was scaled down or deleted.\n- If the pods do not start, read their events.\n- If the pods run but none is the leader, read their logs. Usually the API server is unavailable or an RBAC permission is missing.\n- If the Lease is being renewed, the operator works but is not scraped. See `monitoring.namespace` in [Metrics](../../logging.md#metrics).\n\nDo not restart nodes. On a chain with minutes between blocks, QuorumChainStalled can be a false alarm until the operator is back.',
   },
   {
     name: 'QuorumCertificateEnds',
@@ -28,10 +29,13 @@ export const operatorAlerts: readonly Alert[] = [
     for: '0s',
     summary:
       'The certificate in Secret {{ $labels.namespace }}/{{ $labels.name }} expires in {{ $value | humanizeDuration }}',
-    means:
+    description:
       'A certificate expires in less than seven days. The operator normally renews a certificate after 60% of its lifetime.',
-    see: ['kubectl get quorumnodes,tesseranodes,hsmsigners -A', 'quorum_condition{type="CertificatesValid"} == 0'],
-    todo: 'See [CertificateExpiring](../CertificateExpiring.md).',
+    diagnostics: [
+      'kubectl get quorumnodes,tesseranodes,hsmsigners -A',
+      'quorum_condition{type="CertificatesValid"} == 0',
+    ],
+    remediation: 'See [CertificateExpiring](../CertificateExpiring.md).',
   },
   {
     name: 'QuorumIssuerKeysNotFetched',
@@ -41,10 +45,10 @@ export const operatorAlerts: readonly Alert[] = [
     for: '5m',
     summary:
       'The token issuer keys (JWKS) for {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} cannot be fetched',
-    means:
+    description:
       'The operator cannot fetch the keys (JWKS) of a token issuer. Gateways keep using the last fetched keys, if any. If the issuer starts signing with a new key, its users are locked out.',
-    see: ['kubectl describe quorumnodes,hsmsigners -n {{ namespace }}'],
-    todo: 'See [JwksFetchFailed](../JwksFetchFailed.md) and [JwksHostNotAllowed](../JwksHostNotAllowed.md).',
+    diagnostics: ['kubectl describe quorumnodes,hsmsigners -n {{ namespace }}'],
+    remediation: 'See [JwksFetchFailed](../JwksFetchFailed.md) and [JwksHostNotAllowed](../JwksHostNotAllowed.md).',
   },
   {
     name: 'QuorumAttestationEnds',
@@ -54,10 +58,10 @@ export const operatorAlerts: readonly Alert[] = [
     for: '0s',
     summary:
       'The attestation of {{ $labels.control }} {{ $labels.subject }} in %WHERE% expires in {{ $value | humanizeDuration }}',
-    means:
+    description:
       'An attestation expires in less than 30 days. It covers a control that the operator cannot check itself. The control fails when the attestation expires.',
-    see: ['kubectl get consortium -o jsonpath="{.spec.attestations}"'],
-    todo: 'Obtain a new attestation, and update `spec.attestations` in the Consortium.',
+    diagnostics: ['kubectl get consortium -o jsonpath="{.spec.attestations}"'],
+    remediation: 'Obtain a new attestation, and update `spec.attestations` in the Consortium.',
   },
   {
     name: 'QuorumBackupTooOld',
@@ -68,10 +72,11 @@ export const operatorAlerts: readonly Alert[] = [
     for: '0s',
     summary:
       'Backup {{ $labels.namespace }}/{{ $labels.name }} of {{ $labels.organization }} is too old: {{ if lt $value 1e9 }}the last successful backup was {{ $value | humanizeDuration }} ago{{ else }}there is no successful backup{{ end }}',
-    means:
+    description:
       'No backup has succeeded for more than 26 hours, and the last attempt failed or a backup is overdue. A scheduled backup also triggers the alert when its last success is more than eight days old. If restore tests are enabled, a backup counts only after it passes the test.',
-    see: ['kubectl get quorumbackups -A', 'kubectl describe quorumbackup {{ name }} -n {{ namespace }}'],
-    todo: 'Read the status of the QuorumBackup, then follow the matching runbook:\n\n- [BackupFailed](../BackupFailed.md): the last attempt failed. The status names the Job that has the log.\n- [SnapshotNotReady](../SnapshotNotReady.md): a snapshot is not ready or has not been tested.\n- [BackupLost](../BackupLost.md): a backup is missing from its destination.',
+    diagnostics: ['kubectl get quorumbackups -A', 'kubectl describe quorumbackup {{ name }} -n {{ namespace }}'],
+    remediation:
+      'Read the status of the QuorumBackup, then follow the matching runbook:\n\n- [BackupFailed](../BackupFailed.md): the last attempt failed. The status names the Job that has the log.\n- [SnapshotNotReady](../SnapshotNotReady.md): a snapshot is not ready or has not been tested.\n- [BackupLost](../BackupLost.md): a backup is missing from its destination.',
   },
   {
     name: 'QuorumLogExportTooOld',
@@ -80,10 +85,11 @@ export const operatorAlerts: readonly Alert[] = [
     expr: 'time() - max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{cronjob="quorum-log-export"}) > 26 * 3600',
     for: '0s',
     summary: 'CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} last succeeded {{ $value | humanizeDuration }} ago',
-    means:
+    description:
       'Logs have not been exported to the backup destination for more than 26 hours. This alert requires kube-state-metrics.',
-    see: ['kubectl get cronjobs,jobs -n {{ namespace }}', 'kubectl logs job/…'],
-    todo: 'Read the log of the last Job. To start an export manually, run `kubectl create job --from=cronjob/quorum-log-export …`.',
+    diagnostics: ['kubectl get cronjobs,jobs -n {{ namespace }}', 'kubectl logs job/…'],
+    remediation:
+      'Read the log of the last Job. To start an export manually, run `kubectl create job --from=cronjob/quorum-log-export …`.',
   },
   {
     name: 'QuorumControlFails',
@@ -93,9 +99,9 @@ export const operatorAlerts: readonly Alert[] = [
     expr: 'max by (consortium, control, scope) (quorum_control_verdict{verdict="Fail"}) == 1 and max by (consortium, control, scope) (max_over_time(quorum_control_verdict{verdict=~"Pass|Attested"}[1d:10m])) == 1',
     for: '1m',
     summary: 'Checklist control {{ $labels.control }} has started failing for {{ $labels.scope }} in %WHERE%',
-    means: 'A security checklist control that was `Pass` or `Attested` within the last day is now `Fail`.',
-    see: ['kubectl quorum checklist', 'kubectl get checklistreport {{ consortium }} -o yaml'],
-    todo: 'Read the evidence and the remedy in the checklist report. See [ControlFailed](../ControlFailed.md).',
+    description: 'A security checklist control that was `Pass` or `Attested` within the last day is now `Fail`.',
+    diagnostics: ['kubectl quorum checklist', 'kubectl get checklistreport {{ consortium }} -o yaml'],
+    remediation: 'Read the evidence and the remedy in the checklist report. See [ControlFailed](../ControlFailed.md).',
   },
   {
     name: 'QuorumLedgerNotObserved',
@@ -104,10 +110,11 @@ export const operatorAlerts: readonly Alert[] = [
     expr: 'sum by (consortium, organization) (quorum_ledger_leader) == 0 or max by (consortium, organization) (quorum_ledger_lag_blocks) > 100',
     for: '2m',
     summary: 'The ledger observer of {{ $labels.organization }} in %WHERE% is not running or is lagging',
-    means:
+    description:
       'No gateway of the organization is observing the ledger, or the observer is more than 100 blocks behind. No blocks are lost, because the observer processes them when it catches up.',
-    see: ['quorum_ledger_lag_blocks', 'quorum_ledger_fill_blocks', 'quorum_signer_database_up'],
-    todo: 'Check the signer’s database, which is the usual cause. If it is available, search the gateway’s log for `the ledger cannot be observed`.',
+    diagnostics: ['quorum_ledger_lag_blocks', 'quorum_ledger_fill_blocks', 'quorum_signer_database_up'],
+    remediation:
+      'Check the signer’s database, which is the usual cause. If it is available, search the gateway’s log for `the ledger cannot be observed`.',
   },
   {
     name: 'QuorumLedgerRefusesBlocks',
@@ -116,9 +123,10 @@ export const operatorAlerts: readonly Alert[] = [
     expr: 'sum by (consortium, organization, node, reason) (increase(quorum_ledger_refused_total[5m])) > 0',
     for: '0s',
     summary: `The ledger observer rejected blocks from node ${node}: {{ $labels.reason }}`,
-    means:
+    description:
       'A node returned a block that failed verification. The header does not match its hash, too few validators sealed the block, or it does not follow the previous block. The node is faulty or compromised, or its database is corrupt.',
-    see: ['kubectl logs {{ node }}-0 -c door | grep "not believed"', 'quorum_node_block'],
-    todo: 'Compare the block’s hash with that on other nodes. If only this node differs, take it out of service and resynchronize it.',
+    diagnostics: ['kubectl logs {{ node }}-0 -c door | grep "not believed"', 'quorum_node_block'],
+    remediation:
+      'Compare the block’s hash with that on other nodes. If only this node differs, take it out of service and resynchronize it.',
   },
 ];

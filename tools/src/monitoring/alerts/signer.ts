@@ -8,9 +8,10 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'sum by (consortium, organization, node) (increase(quorum_door_requests_total{method=~"eth_sendRawPrivateTransaction|door_storePayload|door_holdsPayload",result=~"error|unavailable"}[5m])) > 3',
     for: '0s',
     summary: `Private transactions are failing on node ${node}: {{ $value | printf "%.0f" }} failures in five minutes`,
-    means: 'The gateway could not store payloads in Tessera, or the node rejected private transactions.',
-    see: ['quorum_tessera_up', 'quorum_tessera_peer_up', 'quorum_door_requests_total{result="unavailable"}'],
-    todo: 'Check that the node’s Tessera and the recipients’ Tesseras are running. Every transaction to an unreachable recipient fails.',
+    description: 'The gateway could not store payloads in Tessera, or the node rejected private transactions.',
+    diagnostics: ['quorum_tessera_up', 'quorum_tessera_peer_up', 'quorum_door_requests_total{result="unavailable"}'],
+    remediation:
+      'Check that the node’s Tessera and the recipients’ Tesseras are running. Every transaction to an unreachable recipient fails.',
   },
   {
     name: 'QuorumTesseraDown',
@@ -19,10 +20,10 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'quorum_tessera_up == 0',
     for: '30s',
     summary: 'Tessera {{ $labels.tessera }} of {{ $labels.organization }} is not responding',
-    means:
+    description:
       'Tessera is down. A geth that uses it exits with code 112 within seconds of the next block that contains a private transaction.',
-    see: ['kubectl describe tesseranode {{ tessera }}', 'kubectl logs {{ tessera }}-0 -c tessera'],
-    todo: 'Check Tessera’s database first ([DatabaseFailing](../DatabaseFailing.md)), then Tessera’s log.',
+    diagnostics: ['kubectl describe tesseranode {{ tessera }}', 'kubectl logs {{ tessera }}-0 -c tessera'],
+    remediation: 'Check Tessera’s database first ([DatabaseFailing](../DatabaseFailing.md)), then Tessera’s log.',
   },
   {
     name: 'QuorumTesseraPeerDown',
@@ -31,9 +32,10 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'quorum_tessera_peer_up == 0',
     for: '2m',
     summary: 'Tessera {{ $labels.tessera }} of {{ $labels.organization }} cannot reach peer {{ $labels.peer }}',
-    means: 'Tessera cannot reach one of its peers. Private transactions to that peer fail or are delayed.',
-    see: ['quorum_tessera_peer_up', '{program="companion"} | json | event="tessera_down"'],
-    todo: 'If several Tesseras lost the same peer, that peer is down. Notify its organization. If one Tessera lost all its peers, check its NetworkPolicy and certificate.',
+    description: 'Tessera cannot reach one of its peers. Private transactions to that peer fail or are delayed.',
+    diagnostics: ['quorum_tessera_peer_up', '{program="companion"} | json | event="tessera_down"'],
+    remediation:
+      'If several Tesseras lost the same peer, that peer is down. Notify its organization. If one Tessera lost all its peers, check its NetworkPolicy and certificate.',
   },
   {
     name: 'QuorumHsmLoginFails',
@@ -42,10 +44,11 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'quorum_signer_hsm_login_failing == 1',
     for: '30s',
     summary: `Node ${node} cannot log in to the HSM`,
-    means:
+    description:
       'A gateway cannot log in to the HSM, so it cannot sign. The PIN is wrong or locked, the token was not found, or the PKCS#11 module failed to load. The gateway does not retry a wrong PIN, to avoid locking it.',
-    see: ['kubectl logs {{ node }}-0 -c door', 'quorum_signer_logged_in'],
-    todo: 'Find the PKCS#11 return code in the gateway’s log. If the account PIN was changed on the HSM, run `kubectl quorum signer pin rotate … --pin-file FILE --changed-at-token`. If the PIN is locked, ask the HSM’s security officer to unlock it. For other cases, see [The PIN](../../users.md#the-pin).',
+    diagnostics: ['kubectl logs {{ node }}-0 -c door', 'quorum_signer_logged_in'],
+    remediation:
+      'Find the PKCS#11 return code in the gateway’s log. If the account PIN was changed on the HSM, run `kubectl quorum signer pin rotate … --pin-file FILE --changed-at-token`. If the PIN is locked, ask the HSM’s security officer to unlock it. For other cases, see [The PIN](../../users.md#the-pin).',
   },
   {
     name: 'QuorumHsmSlow',
@@ -54,10 +57,11 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'histogram_quantile(0.95, sum by (consortium, organization, node, le) (rate(quorum_signer_signature_seconds_bucket[5m]))) > 0.5',
     for: '2m',
     summary: `Signing on node ${node} takes {{ $value | humanizeDuration }} (95th percentile)`,
-    means:
+    description:
       'The 95th percentile of signing latency is above 500 ms. The HSM is slow, or it receives more requests than its sessions can handle.',
-    see: ['rate(quorum_signer_signature_seconds_count[5m])', 'quorum_door_in_flight'],
-    todo: 'Compare the latency with the HSM’s own monitoring. Add HSM sessions or signing nodes, or reduce the request rate.',
+    diagnostics: ['rate(quorum_signer_signature_seconds_count[5m])', 'quorum_door_in_flight'],
+    remediation:
+      'Compare the latency with the HSM’s own monitoring. Add HSM sessions or signing nodes, or reduce the request rate.',
   },
   {
     name: 'QuorumNonceGap',
@@ -67,15 +71,16 @@ export const signerAlerts: readonly Alert[] = [
     for: '30s',
     summary:
       'Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}',
-    means:
+    description:
       'A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account.',
-    see: [
+    diagnostics: [
       'quorum_signer_open_transactions',
       'quorum_signer_resent_total',
       'quorum_signer_gaps_filled_total',
       'txpool_pending',
     ],
-    todo: 'Check first whether the chain has stalled. On a running chain, the signer resends the transaction and fills nonce gaps automatically. If the transaction stays pending, find the node’s response in the gateway’s log.',
+    remediation:
+      'Check first whether the chain has stalled. On a running chain, the signer resends the transaction and fills nonce gaps automatically. If the transaction stays pending, find the node’s response in the gateway’s log.',
   },
   {
     name: 'QuorumSignerRefusalsSurge',
@@ -84,13 +89,14 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) + (sum by (consortium, organization, node) (increase(quorum_signer_policy_refusals_total[5m])) or sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) * 0) > 50',
     for: '0s',
     summary: `Node ${node} denied {{ $value | printf "%.0f" }} requests in five minutes`,
-    means:
+    description:
       'A gateway denied more than 50 requests in five minutes because of a missing scope or a policy violation. A client is misconfigured, or someone is attempting unauthorized access.',
-    see: [
+    diagnostics: [
       'sum by (method) (increase(quorum_door_requests_total{result="denied"}[5m]))',
       'sum by (rule) (increase(quorum_signer_policy_refusals_total[5m]))',
     ],
-    todo: 'Find the subject and the rule in the gateway’s log. If the client is not one of yours, revoke its token at the issuer.',
+    remediation:
+      'Find the subject and the rule in the gateway’s log. If the client is not one of yours, revoke its token at the issuer.',
   },
   {
     name: 'QuorumAuditChainBroken',
@@ -100,13 +106,14 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'quorum_signer_audit_faults > 0 or (max_over_time(quorum_signer_audit_faults[1d]) > 0 unless on (consortium, organization) quorum_signer_audit_verified_timestamp_seconds)',
     for: '0s',
     summary: `Node ${node} found {{ $value }} faults in the audit log`,
-    means:
+    description:
       'Audit log entries or checkpoints were modified, deleted or reordered in the database. If all gateways restart, the alert keeps firing until one of them has verified the whole log again, for at most one day.',
-    see: [
+    diagnostics: [
       'kubectl logs {{ node }}-0 -c door | grep "audit log is broken"',
       'kubectl quorum audit verify FILE --public-key 0x04…',
     ],
-    todo: '1. Export the audit log immediately, and store the export outside the database.\n2. Save the checkpoints from the collected logs with it. They show which parts of the audit log are unchanged.\n3. Find out who had write access to the database.',
+    remediation:
+      '1. Export the audit log immediately, and store the export outside the database.\n2. Save the checkpoints from the collected logs with it. They show which parts of the audit log are unchanged.\n3. Find out who had write access to the database.',
   },
   {
     name: 'QuorumAuditNotCheckpointed',
@@ -116,10 +123,10 @@ export const signerAlerts: readonly Alert[] = [
     for: '5m',
     summary:
       'The audit log of {{ $labels.organization }} has new entries but no checkpoint for {{ $value | humanizeDuration }}',
-    means:
+    description:
       'The audit log has new entries but has had no checkpoint for more than 15 minutes. No HSM signature protects those entries yet.',
-    see: ['quorum_signer_audit_failures_total', 'quorum_signer_logged_in'],
-    todo: 'Find the cause in the gateway’s log. Usually the gateway is not logged in to the HSM.',
+    diagnostics: ['quorum_signer_audit_failures_total', 'quorum_signer_logged_in'],
+    remediation: 'Find the cause in the gateway’s log. Usually the gateway is not logged in to the HSM.',
   },
   {
     name: 'QuorumDatabaseDown',
@@ -128,9 +135,9 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'quorum_signer_database_up == 0',
     for: '1m',
     summary: `Node ${node} cannot reach the signer’s database`,
-    means:
+    description:
       'A gateway cannot reach the signer’s database. Signing and ledger observation stop, and resume where they left off when the database is available again.',
-    see: ['kubectl get pods -n {{ namespace }}', 'kubectl logs {{ node }}-0 -c door | grep database'],
-    todo: 'See [DatabaseFailing](../DatabaseFailing.md).',
+    diagnostics: ['kubectl get pods -n {{ namespace }}', 'kubectl logs {{ node }}-0 -c door | grep database'],
+    remediation: 'See [DatabaseFailing](../DatabaseFailing.md).',
   },
 ];

@@ -15,7 +15,7 @@ export interface Case {
   readonly quiet: Series;
 }
 
-export const who = 'consortium="demo",organization="alpha",node="alpha-member"';
+export const nodeLabels = 'consortium="demo",organization="alpha",node="alpha-member"';
 export const labels = { consortium: 'demo', organization: 'alpha', node: 'alpha-member' };
 export const control = 'consortium="demo",control="client.tls",scope="QuorumNode/demo-alpha/alpha-member"';
 export const validator = 'validator="0xa1",member="bravo-validator"';

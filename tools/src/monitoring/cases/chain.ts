@@ -1,11 +1,11 @@
-import { type Case, labels, validator, who } from './case.ts';
+import { type Case, labels, nodeLabels, validator } from './case.ts';
 
 const transition = 'kind="Consortium",name="demo",consortium="demo",type="TransitionReady"';
 
 export const chainCases: Readonly<Record<string, Case>> = {
   QuorumChainStalled: {
     fires: {
-      [`quorum_node_block_timestamp_seconds{${who}}`]: '0+15x4 60x40',
+      [`quorum_node_block_timestamp_seconds{${nodeLabels}}`]: '0+15x4 60x40',
       'quorum_consortium_request_timeout_seconds{consortium="demo"}': '4x44',
       'quorum_consortium_fresh_block_seconds{consortium="demo"}': '14x44',
     },
@@ -14,7 +14,7 @@ export const chainCases: Readonly<Record<string, Case>> = {
     summary: 'The chain of consortium demo has stalled: the last block is 4m 0s old',
     // One stalled node is not a stalled chain.
     quiet: {
-      [`quorum_node_block_timestamp_seconds{${who}}`]: '0x40',
+      [`quorum_node_block_timestamp_seconds{${nodeLabels}}`]: '0x40',
       'quorum_node_block_timestamp_seconds{consortium="demo",organization="bravo",node="bravo-validator"}': '0+15x40',
       // This consortium is configured for a block every two minutes.
       'quorum_node_block_timestamp_seconds{consortium="slow",organization="alpha",node="slow-validator"}': '0x40',
@@ -26,41 +26,41 @@ export const chainCases: Readonly<Record<string, Case>> = {
     },
   },
   QuorumRoundChangesRising: {
-    fires: { [`quorum_ledger_round_changes_total{${who}}`]: '0x8 0+1x40' },
+    fires: { [`quorum_ledger_round_changes_total{${nodeLabels}}`]: '0x8 0+1x40' },
     at: '8m',
     labels: { consortium: 'demo' },
     summary: 'Frequent round changes in consortium demo: 4.0 per minute',
-    quiet: { [`quorum_ledger_round_changes_total{${who}}`]: '0x8 1x40' },
+    quiet: { [`quorum_ledger_round_changes_total{${nodeLabels}}`]: '0x8 1x40' },
   },
   QuorumProposerMissesTurns: {
-    fires: { [`quorum_ledger_missed_turns_total{${who},${validator}}`]: '0x8 0+1x40' },
+    fires: { [`quorum_ledger_missed_turns_total{${nodeLabels},${validator}}`]: '0x8 0+1x40' },
     at: '6m',
     labels: { consortium: 'demo', validator: '0xa1', member: 'bravo-validator' },
     summary: 'Validator bravo-validator (0xa1) of consortium demo is missing its turns to propose',
-    quiet: { [`quorum_ledger_missed_turns_total{${who},${validator}}`]: '0x8 1x40' },
+    quiet: { [`quorum_ledger_missed_turns_total{${nodeLabels},${validator}}`]: '0x8 1x40' },
   },
   QuorumValidatorSetDiffers: {
-    fires: { [`quorum_ledger_validator_difference{${who},${validator},difference="undeclared"}`]: '1x60' },
+    fires: { [`quorum_ledger_validator_difference{${nodeLabels},${validator},difference="undeclared"}`]: '1x60' },
     at: '6m',
     labels: { consortium: 'demo', validator: '0xa1', member: 'bravo-validator', difference: 'undeclared' },
     summary: 'The validator set of consortium demo differs from the spec: bravo-validator (0xa1) is undeclared',
     // A vote is in progress.
-    quiet: { [`quorum_ledger_validator_difference{${who},${validator},difference="missing"}`]: '1x10 stale' },
+    quiet: { [`quorum_ledger_validator_difference{${nodeLabels},${validator},difference="missing"}`]: '1x10 stale' },
   },
   QuorumSealingAtQuorum: {
     fires: {
-      [`quorum_ledger_sealing_validators{${who}}`]: '4x4 3x40',
-      [`quorum_ledger_quorum_validators{${who}}`]: '3x44',
-      [`quorum_ledger_validators{${who}}`]: '4x44',
+      [`quorum_ledger_sealing_validators{${nodeLabels}}`]: '4x4 3x40',
+      [`quorum_ledger_quorum_validators{${nodeLabels}}`]: '3x44',
+      [`quorum_ledger_validators{${nodeLabels}}`]: '4x44',
     },
     at: '5m',
     labels: { consortium: 'demo' },
     summary: 'Only 3 validators of consortium demo are sealing: the chain cannot tolerate another failure',
     // A single-validator network never tolerates a failure.
     quiet: {
-      [`quorum_ledger_sealing_validators{${who}}`]: '1x44',
-      [`quorum_ledger_quorum_validators{${who}}`]: '1x44',
-      [`quorum_ledger_validators{${who}}`]: '1x44',
+      [`quorum_ledger_sealing_validators{${nodeLabels}}`]: '1x44',
+      [`quorum_ledger_quorum_validators{${nodeLabels}}`]: '1x44',
+      [`quorum_ledger_validators{${nodeLabels}}`]: '1x44',
     },
   },
   QuorumTransitionLacking: {
@@ -72,63 +72,65 @@ export const chainCases: Readonly<Record<string, Case>> = {
     quiet: { [`quorum_condition{${transition},reason="TransitionUnconfirmed"}`]: '0x40' },
   },
   QuorumPeerLost: {
-    fires: { [`quorum_node_peer_connected{${who},peer="bravo-member",peer_organization="bravo"}`]: '1x4 0x60' },
+    fires: { [`quorum_node_peer_connected{${nodeLabels},peer="bravo-member",peer_organization="bravo"}`]: '1x4 0x60' },
     at: '8m',
     labels: { ...labels, peer: 'bravo-member', peer_organization: 'bravo' },
     summary: 'Node alpha-member of alpha is disconnected from peer bravo-member of bravo',
-    quiet: { [`quorum_node_peer_connected{${who},peer="bravo-member",peer_organization="bravo"}`]: '1x4 0x8 1x60' },
+    quiet: {
+      [`quorum_node_peer_connected{${nodeLabels},peer="bravo-member",peer_organization="bravo"}`]: '1x4 0x8 1x60',
+    },
   },
   QuorumPeerUnknown: {
-    fires: { [`quorum_node_unknown_peers{${who}}`]: '0x4 2x40' },
+    fires: { [`quorum_node_unknown_peers{${nodeLabels}}`]: '0x4 2x40' },
     at: '5m',
     labels,
     summary: 'Node alpha-member of alpha is connected to 2 peers that are not in the member directory',
-    quiet: { [`quorum_node_unknown_peers{${who}}`]: '0x4 1x2 0x40' },
+    quiet: { [`quorum_node_unknown_peers{${nodeLabels}}`]: '0x4 1x2 0x40' },
   },
   QuorumNodeBehind: {
     fires: {
-      [`quorum_node_block{${who}}`]: '0x60',
+      [`quorum_node_block{${nodeLabels}}`]: '0x60',
       'quorum_node_block{consortium="demo",organization="bravo",node="bravo-validator"}': '0+1x60',
     },
     at: '10m',
     labels,
     summary: 'Node alpha-member of alpha is 40 blocks behind',
     quiet: {
-      [`quorum_node_block{${who}}`]: '0+1x60',
+      [`quorum_node_block{${nodeLabels}}`]: '0+1x60',
       'quorum_node_block{consortium="demo",organization="bravo",node="bravo-validator"}': '5+1x60',
     },
   },
   QuorumNodeDown: {
-    fires: { [`quorum_door_node_up{${who}}`]: '1x4 0x40' },
+    fires: { [`quorum_door_node_up{${nodeLabels}}`]: '1x4 0x40' },
     at: '5m',
     labels,
     summary: 'geth on node alpha-member of alpha is not responding',
-    quiet: { [`quorum_door_node_up{${who}}`]: '1x4 0x4 1x40' },
+    quiet: { [`quorum_door_node_up{${nodeLabels}}`]: '1x4 0x4 1x40' },
   },
   QuorumNodeStoppedUngracefully: {
     fires: {
-      [`quorum_container_failed_timestamp_seconds{${who},namespace="demo-alpha",container="geth",exit_code="137"}`]:
+      [`quorum_container_failed_timestamp_seconds{${nodeLabels},namespace="demo-alpha",container="geth",exit_code="137"}`]:
         '60x40',
     },
     at: '5m',
     labels: { ...labels, namespace: 'demo-alpha', container: 'geth', exit_code: '137' },
     summary: 'Container geth of alpha-member of alpha exited with code 137',
     quiet: {
-      [`quorum_container_failed_timestamp_seconds{${who},namespace="demo-alpha",container="door",exit_code="1"}`]:
+      [`quorum_container_failed_timestamp_seconds{${nodeLabels},namespace="demo-alpha",container="door",exit_code="1"}`]:
         '60x40',
-      [`quorum_container_failed_timestamp_seconds{${who},namespace="demo-alpha",container="geth",exit_code="1"}`]:
+      [`quorum_container_failed_timestamp_seconds{${nodeLabels},namespace="demo-alpha",container="geth",exit_code="1"}`]:
         '-2000x40',
     },
   },
   QuorumReorganization: {
     // The node is killed, and returns after twelve minutes.
-    fires: { [`chain_reorg_executes{${who}}`]: '0x4 _x48 1x40', up: '1x100' },
+    fires: { [`chain_reorg_executes{${nodeLabels}}`]: '0x4 _x48 1x40', up: '1x100' },
     at: '14m',
     labels,
     summary: 'Node alpha-member of alpha replaced finalized blocks',
     quiet: {
-      [`chain_reorg_executes{${who}}`]: '1x80',
-      [`quorum_ledger_reorganizations_total{${who}}`]: '0x80',
+      [`chain_reorg_executes{${nodeLabels}}`]: '1x80',
+      [`quorum_ledger_reorganizations_total{${nodeLabels}}`]: '0x80',
       // The first scrapes of a new Prometheus.
       'chain_reorg_executes{consortium="demo",organization="bravo",node="bravo-member"}': '_x48 1x40',
     },

@@ -1,4 +1,4 @@
-import { backup, type Case, control, labels, who } from './case.ts';
+import { backup, type Case, control, labels, nodeLabels } from './case.ts';
 
 const lease = 'name="quorum-operator"';
 const issuerKeys = (reason: string) =>
@@ -104,23 +104,23 @@ export const operatorCases: Readonly<Record<string, Case>> = {
   },
   QuorumLedgerNotObserved: {
     fires: {
-      [`quorum_ledger_leader{${who}}`]: '1x4 0x40',
+      [`quorum_ledger_leader{${nodeLabels}}`]: '1x4 0x40',
       'quorum_ledger_leader{consortium="demo",organization="alpha",node="b"}': '0x44',
     },
     at: '6m',
     labels: { consortium: 'demo', organization: 'alpha' },
     summary: 'The ledger observer of alpha in consortium demo is not running or is lagging',
     quiet: {
-      [`quorum_ledger_leader{${who}}`]: '1x4 0x40',
+      [`quorum_ledger_leader{${nodeLabels}}`]: '1x4 0x40',
       'quorum_ledger_leader{consortium="demo",organization="alpha",node="b"}': '0x4 1x40',
-      [`quorum_ledger_lag_blocks{${who}}`]: '3x44',
+      [`quorum_ledger_lag_blocks{${nodeLabels}}`]: '3x44',
     },
   },
   QuorumLedgerRefusesBlocks: {
-    fires: { [`quorum_ledger_refused_total{${who},reason="seals"}`]: '0x4 0+1x40' },
+    fires: { [`quorum_ledger_refused_total{${nodeLabels},reason="seals"}`]: '0x4 0+1x40' },
     at: '5m',
     labels: { ...labels, reason: 'seals' },
     summary: 'The ledger observer rejected blocks from node alpha-member of alpha: seals',
-    quiet: { [`quorum_ledger_refused_total{${who},reason="seals"}`]: '4x44' },
+    quiet: { [`quorum_ledger_refused_total{${nodeLabels},reason="seals"}`]: '4x44' },
   },
 };

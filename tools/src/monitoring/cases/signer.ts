@@ -1,14 +1,16 @@
-import { type Case, labels, who } from './case.ts';
+import { type Case, labels, nodeLabels } from './case.ts';
 
 export const signerCases: Readonly<Record<string, Case>> = {
   QuorumPrivateTransactionsFail: {
-    fires: { [`quorum_door_requests_total{${who},method="door_storePayload",result="unavailable"}`]: '0x4 0+1x40' },
+    fires: {
+      [`quorum_door_requests_total{${nodeLabels},method="door_storePayload",result="unavailable"}`]: '0x4 0+1x40',
+    },
     at: '6m',
     labels,
     summary: 'Private transactions are failing on node alpha-member of alpha: 19 failures in five minutes',
     quiet: {
-      [`quorum_door_requests_total{${who},method="door_storePayload",result="ok"}`]: '0+10x44',
-      [`quorum_door_requests_total{${who},method="eth_call",result="error"}`]: '0+10x44',
+      [`quorum_door_requests_total{${nodeLabels},method="door_storePayload",result="ok"}`]: '0+10x44',
+      [`quorum_door_requests_total{${nodeLabels},method="eth_call",result="error"}`]: '0+10x44',
     },
   },
   QuorumTesseraDown: {
@@ -32,87 +34,87 @@ export const signerCases: Readonly<Record<string, Case>> = {
     },
   },
   QuorumHsmLoginFails: {
-    fires: { [`quorum_signer_hsm_login_failing{${who}}`]: '0x4 1x40' },
+    fires: { [`quorum_signer_hsm_login_failing{${nodeLabels}}`]: '0x4 1x40' },
     at: '5m',
     labels,
     summary: 'Node alpha-member of alpha cannot log in to the HSM',
-    quiet: { [`quorum_signer_hsm_login_failing{${who}}`]: '0x44' },
+    quiet: { [`quorum_signer_hsm_login_failing{${nodeLabels}}`]: '0x44' },
   },
   QuorumHsmSlow: {
     fires: {
-      [`quorum_signer_signature_seconds_bucket{${who},le="0.5"}`]: '0x44',
-      [`quorum_signer_signature_seconds_bucket{${who},le="1"}`]: '0+15x44',
-      [`quorum_signer_signature_seconds_bucket{${who},le="+Inf"}`]: '0+15x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="0.5"}`]: '0x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="1"}`]: '0+15x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="+Inf"}`]: '0+15x44',
     },
     at: '8m',
     labels,
     summary: 'Signing on node alpha-member of alpha takes 975ms (95th percentile)',
     quiet: {
-      [`quorum_signer_signature_seconds_bucket{${who},le="0.5"}`]: '0+15x44',
-      [`quorum_signer_signature_seconds_bucket{${who},le="1"}`]: '0+15x44',
-      [`quorum_signer_signature_seconds_bucket{${who},le="+Inf"}`]: '0+15x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="0.5"}`]: '0+15x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="1"}`]: '0+15x44',
+      [`quorum_signer_signature_seconds_bucket{${nodeLabels},le="+Inf"}`]: '0+15x44',
     },
   },
   QuorumNonceGap: {
     fires: {
-      [`quorum_signer_oldest_open_seconds{${who},account="0xacc"}`]: '0+15x44',
-      [`quorum_signer_nonce_gap{${who},account="0xacc"}`]: '4x44',
+      [`quorum_signer_oldest_open_seconds{${nodeLabels},account="0xacc"}`]: '0+15x44',
+      [`quorum_signer_nonce_gap{${nodeLabels},account="0xacc"}`]: '4x44',
     },
     at: '5m',
     labels: { consortium: 'demo', organization: 'alpha', account: '0xacc' },
     summary: 'Account 0xacc of alpha has had a transaction pending for 5m 0s',
     quiet: {
-      [`quorum_signer_oldest_open_seconds{${who},account="0xacc"}`]: '6x44',
-      [`quorum_signer_nonce_gap{${who},account="0xacc"}`]: '400x44',
+      [`quorum_signer_oldest_open_seconds{${nodeLabels},account="0xacc"}`]: '6x44',
+      [`quorum_signer_nonce_gap{${nodeLabels},account="0xacc"}`]: '400x44',
     },
   },
   QuorumSignerRefusalsSurge: {
     fires: {
-      [`quorum_door_requests_total{${who},method="eth_sendTransaction",result="denied"}`]: '0+2x44',
-      [`quorum_signer_policy_refusals_total{${who},rule="amount"}`]: '0+2x44',
+      [`quorum_door_requests_total{${nodeLabels},method="eth_sendTransaction",result="denied"}`]: '0+2x44',
+      [`quorum_signer_policy_refusals_total{${nodeLabels},rule="amount"}`]: '0+2x44',
     },
     at: '8m',
     labels,
     summary: 'Node alpha-member of alpha denied 80 requests in five minutes',
-    quiet: { [`quorum_door_requests_total{${who},method="eth_sendTransaction",result="denied"}`]: '0+2x44' },
+    quiet: { [`quorum_door_requests_total{${nodeLabels},method="eth_sendTransaction",result="denied"}`]: '0+2x44' },
   },
   QuorumAuditChainBroken: {
     fires: {
-      [`quorum_signer_audit_faults{${who}}`]: '0x4 2x40',
-      [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x44',
+      [`quorum_signer_audit_faults{${nodeLabels}}`]: '0x4 2x40',
+      [`quorum_signer_audit_verified_timestamp_seconds{${nodeLabels}}`]: '1x44',
     },
     // All gateways restart.
     firesToo: {
-      [`quorum_signer_audit_faults{${who}}`]: '2x4 0x40',
-      [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x4 stale',
+      [`quorum_signer_audit_faults{${nodeLabels}}`]: '2x4 0x40',
+      [`quorum_signer_audit_verified_timestamp_seconds{${nodeLabels}}`]: '1x4 stale',
     },
     at: '5m',
     labels,
     summary: 'Node alpha-member of alpha found 2 faults in the audit log',
     // The log was repaired and has been verified since.
     quiet: {
-      [`quorum_signer_audit_faults{${who}}`]: '2x4 0x40',
-      [`quorum_signer_audit_verified_timestamp_seconds{${who}}`]: '1x4 stale _x4 1x40',
+      [`quorum_signer_audit_faults{${nodeLabels}}`]: '2x4 0x40',
+      [`quorum_signer_audit_verified_timestamp_seconds{${nodeLabels}}`]: '1x4 stale _x4 1x40',
     },
   },
   QuorumAuditNotCheckpointed: {
     fires: {
-      [`quorum_signer_audit_last_checkpoint_timestamp_seconds{${who}}`]: '60x120',
-      [`quorum_signer_audit_entries_total{${who},kind="transaction"}`]: '0+1x120',
+      [`quorum_signer_audit_last_checkpoint_timestamp_seconds{${nodeLabels}}`]: '60x120',
+      [`quorum_signer_audit_entries_total{${nodeLabels},kind="transaction"}`]: '0+1x120',
     },
     at: '25m',
     labels: { consortium: 'demo', organization: 'alpha' },
     summary: 'The audit log of alpha has new entries but no checkpoint for 24m 0s',
     quiet: {
-      [`quorum_signer_audit_last_checkpoint_timestamp_seconds{${who}}`]: '60x120',
-      [`quorum_signer_audit_entries_total{${who},kind="transaction"}`]: '9x120',
+      [`quorum_signer_audit_last_checkpoint_timestamp_seconds{${nodeLabels}}`]: '60x120',
+      [`quorum_signer_audit_entries_total{${nodeLabels},kind="transaction"}`]: '9x120',
     },
   },
   QuorumDatabaseDown: {
-    fires: { [`quorum_signer_database_up{${who}}`]: '1x4 0x40' },
+    fires: { [`quorum_signer_database_up{${nodeLabels}}`]: '1x4 0x40' },
     at: '5m',
     labels,
     summary: 'Node alpha-member of alpha cannot reach the signer’s database',
-    quiet: { [`quorum_signer_database_up{${who}}`]: '1x4 0x2 1x40' },
+    quiet: { [`quorum_signer_database_up{${nodeLabels}}`]: '1x4 0x2 1x40' },
   },
 };

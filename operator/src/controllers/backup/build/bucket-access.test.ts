@@ -3,7 +3,7 @@ import { destinationSchema } from '@quorum-operator/common/contracts/backup-conf
 import { expect, it } from 'vitest';
 import { destinationOf } from '../../../domain/backup/destination.ts';
 import { frameOf } from '../../../domain/backup/frame.ts';
-import { lookJob } from '../../../domain/backup/look-job.ts';
+import { destinationCheckJob } from '../../../domain/backup/look-job.ts';
 import { addressRange, podsIn } from '../../../domain/workload/network-policy.ts';
 import type { BackupObservation } from '../observation.ts';
 import { planOf } from '../plan.ts';
@@ -72,9 +72,9 @@ it('only containers that access the bucket mount the token, not geth or H2', () 
     ...plan,
     config: { ...plan.config, chain: { directory: '/c', node: 'member', block: 1, trialDirectory: '/t' } },
     chain: { claimName: 'data', image: 'geth' } as NonNullable<typeof plan.chain>,
-    embedded: [{ manager: 'tessera', image: 'tessera' }],
+    embedded: [{ tessera: 'tessera', image: 'tessera' }],
   });
-  const mounting = [job, lookJob(backup, 'look', 's', '')].flatMap(({ spec: { template } }) => {
+  const mounting = [job, destinationCheckJob(backup, 'look', 's', '')].flatMap(({ spec: { template } }) => {
     const { serviceAccountName, volumes, initContainers = [], containers } = template.spec;
     expect(serviceAccountName).toBe('nightly.backup-token');
     expect(JSON.stringify(volumes)).toContain('"audience":"storage"');

@@ -1,6 +1,6 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
-import { trialFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
+import { restoreTestFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
 import type {
   ConfigMap,
   Container,
@@ -32,7 +32,7 @@ const MEBIBYTE = parseQuantity('1Mi')!;
 /** Long enough for a backup of many gigabytes, which takes hours. Stops a Job that hangs. */
 const DEADLINE_SECONDS = 6 * 3600;
 
-function head<Kind extends string>(frame: BackupFrame, apiVersion: string, kind: Kind, name: string) {
+function manifestHead<Kind extends string>(frame: BackupFrame, apiVersion: string, kind: Kind, name: string) {
   return { apiVersion, kind, name, namespace: frame.namespace, labels: backupLabels(frame), owner: frame.owner };
 }
 
@@ -40,7 +40,7 @@ function head<Kind extends string>(frame: BackupFrame, apiVersion: string, kind:
  * Builds ConfigMap `<backup>` with the Job's configuration and the custom resources to back up. It holds no secrets.
  */
 export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap {
-  return manifest(head(frame, 'v1', 'ConfigMap', plan.config.name), {
+  return manifest(manifestHead(frame, 'v1', 'ConfigMap', plan.config.name), {
     immutable: true,
     data: {
       'config.json': `${stableJson(plan.config, 2)}\n`,
@@ -54,7 +54,7 @@ export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap
  * the Job reads.
  */
 export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): NetworkPolicy {
-  return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
+  return manifest(manifestHead(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
     spec: policySpec(backupSelector(frame), [], plan.egress),
   });
 }
@@ -69,7 +69,7 @@ export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): Netwo
 export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
   const labels = backupLabels(frame);
   const nodeAffinity = architecturePreference(plan.embedded.map(({ image }) => image));
-  return manifest(head(frame, 'batch/v1', 'Job', plan.config.name), {
+  return manifest(manifestHead(frame, 'batch/v1', 'Job', plan.config.name), {
     spec: {
       backoffLimit: 0,
       activeDeadlineSeconds: DEADLINE_SECONDS,
@@ -100,8 +100,9 @@ function initContainers(frame: BackupFrame, plan: BackupPlan): Container[] {
     ...(plan.chain ? [headContainer(frame, plan, plan.chain)] : []),
     ...plan.embedded.map((database, index) => databaseContainer(frame, database, index)),
   ];
-  const trial = plan.config.restoreTest && openers.length > 0 ? [container(frame, plan, 'unpack'), ...openers] : [];
-  return [...before, container(frame, plan, 'write'), ...trial];
+  const restoreTest =
+    plan.config.restoreTest && openers.length > 0 ? [container(frame, plan, 'unpack'), ...openers] : [];
+  return [...before, container(frame, plan, 'write'), ...restoreTest];
 }
 
 /** Builds the container that copies the node's volume. It runs with geth's user ID, which owns the files. */
@@ -124,16 +125,16 @@ function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCo
  * always exits with 0: the `prove` container evaluates geth's exit code and reports the failure.
  */
 function headContainer(frame: BackupFrame, { config }: BackupPlan, { image, resources }: ChainCopy): Container {
-  const { trial } = backupPaths;
-  const { exit, log, block } = trialFiles;
-  const geth = `geth --datadir ${trial} --cache 128 export ${trial}/${block} "$BLOCK" "$BLOCK"`;
-  const script = `${geth} > ${trial}/${log} 2>&1; echo $? > ${trial}/${exit}`;
+  const { restoreTest } = backupPaths;
+  const { exit, log, block } = restoreTestFiles;
+  const geth = `geth --datadir ${restoreTest} --cache 128 export ${restoreTest}/${block} "$BLOCK" "$BLOCK"`;
+  const script = `${geth} > ${restoreTest}/${log} 2>&1; echo $? > ${restoreTest}/${exit}`;
   return {
     // The `unpack` container wrote the files as the sidecar's user.
     ...gethScript('head', image, script, { BLOCK: String(config.chain!.block) }, uids.sidecar),
     resources: containerResources('geth', frame.environment, resources),
     volumeMounts: [
-      { name: 'trial', mountPath: trial },
+      { name: 'trial', mountPath: restoreTest },
       { name: 'geth-tmp', mountPath: '/tmp' },
     ],
   };
@@ -148,18 +149,18 @@ const TESSERA_JARS = '/tessera/lib/*';
  */
 function databaseContainer(
   frame: BackupFrame,
-  { manager, image, resources }: BackupPlan['embedded'][number],
+  { tessera, image, resources }: BackupPlan['embedded'][number],
   index: number,
 ): Container {
-  const folder = `${backupPaths.scratch}/${manager}`;
+  const folder = `${backupPaths.scratch}/${tessera}`;
   const options = [...JVM_OPTIONS, `-Djava.io.tmpdir=${folder}`, `-cp '${TESSERA_JARS}'`].join(' ');
-  const java = `"\${JAVA_HOME:+$JAVA_HOME/bin/}java" ${options} @${folder}/${trialFiles.arguments}`;
+  const java = `"\${JAVA_HOME:+$JAVA_HOME/bin/}java" ${options} @${folder}/${restoreTestFiles.arguments}`;
   return {
     name: `database-${index}`,
     image,
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand('/bin/sh', [NO_OTHER_OPTIONS]),
-    args: ['-c', `${java} > ${folder}/${trialFiles.log} 2>&1; echo $? > ${folder}/${trialFiles.exit}`],
+    args: ['-c', `${java} > ${folder}/${restoreTestFiles.log} 2>&1; echo $? > ${folder}/${restoreTestFiles.exit}`],
     securityContext: containerSecurityContext(uids.sidecar),
     resources: containerResources('tessera', frame.environment, resources),
     volumeMounts: [{ name: 'scratch', mountPath: backupPaths.scratch }],
@@ -167,7 +168,7 @@ function databaseContainer(
 }
 
 function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Container {
-  const proves = step === 'prove' || step === 'unpack';
+  const verifies = step === 'prove' || step === 'unpack';
   return {
     name: step,
     image: plan.image,
@@ -178,14 +179,14 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Cont
     resources: containerResources('backup', frame.environment, plan.requirements),
     volumeMounts: [
       { name: 'config', mountPath: backupPaths.config, readOnly: true },
-      { name: 'proof', mountPath: backupPaths.proof, ...(proves ? { readOnly: true } : {}) },
-      ...(proves ? [] : [{ name: 'spool', mountPath: backupPaths.spool }]),
-      ...(proves && plan.config.restoreTest ? [{ name: 'scratch', mountPath: backupPaths.scratch }] : []),
-      ...(proves && plan.chain
-        ? [{ name: 'trial', mountPath: backupPaths.trial, ...(step === 'prove' ? { readOnly: true } : {}) }]
+      { name: 'proof', mountPath: backupPaths.proof, ...(verifies ? { readOnly: true } : {}) },
+      ...(verifies ? [] : [{ name: 'spool', mountPath: backupPaths.spool }]),
+      ...(verifies && plan.config.restoreTest ? [{ name: 'scratch', mountPath: backupPaths.scratch }] : []),
+      ...(verifies && plan.chain
+        ? [{ name: 'trial', mountPath: backupPaths.restoreTest, ...(step === 'prove' ? { readOnly: true } : {}) }]
         : []),
       ...plan.volumes
-        .filter((volume) => volume.proof || !proves)
+        .filter((volume) => volume.proof || !verifies)
         .map(({ name, mountPath, readOnly }): VolumeMount => ({ name, mountPath, ...(readOnly ? { readOnly } : {}) })),
     ],
   };

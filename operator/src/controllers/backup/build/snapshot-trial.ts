@@ -1,7 +1,7 @@
 import { labels, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { type BackupFrame, backupLabels } from '../../../domain/backup/frame.ts';
-import { HASH_OF_BLOCK_0, LAST_BLOCK, NUMBER_PREFIX, SAY } from '../../../domain/chain-data/script.ts';
+import { HASH_OF_BLOCK_0, LAST_BLOCK, NUMBER_PREFIX, REPORT_LINE_FUNCTION } from '../../../domain/chain-data/script.ts';
 import { gethScript } from '../../../domain/workload/geth-script.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { containerResources } from '../../../domain/workload/resources.ts';
@@ -9,12 +9,12 @@ import { podDefaults } from '../../../domain/workload/security.ts';
 import type { ChainCopy } from '../observation.ts';
 
 /** Component label of restore test Jobs. It differs from that of backup Jobs, which are selected by component. */
-export const TRIAL_COMPONENT = 'backup-trial';
+export const RESTORE_TEST_COMPONENT = 'backup-trial';
 
 /** Generous, because a CSI driver may fetch a large volume lazily while geth reads it. */
 const DEADLINE_SECONDS = 3600;
 
-export interface SnapshotTrialPlan {
+export interface SnapshotRestoreTestPlan {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   readonly chain: ChainCopy;
@@ -27,7 +27,7 @@ export interface SnapshotTrialPlan {
  * Returns the Job's name. An ephemeral PVC is named after its pod and volume, so the PVC matches `data-…-0` like a
  * node's PVC, which the admission policy forbids clients to mount.
  */
-export function trialName(snapshot: string): string {
+export function restoreTestName(snapshot: string): string {
   return `data-${snapshot}`;
 }
 const VOLUME = '0';
@@ -40,7 +40,7 @@ const VOLUME = '0';
  */
 export const SNAPSHOT_SCRIPT = `
 set -u
-${SAY}
+${REPORT_LINE_FUNCTION}
 read_key() { geth --datadir "$DATA" --cache 64 db get "$1" 2> /dev/null | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
 give_out() {
   geth --datadir "$DATA" --cache 128 export "$SCRATCH/block" "$1" "$1" > "$SCRATCH/words" 2>&1 && return
@@ -62,10 +62,10 @@ const paths = { data: '/run/trial/data', scratch: '/tmp', report: '/dev/terminat
  * Builds Job `data-<backup>`, in which the node's geth image opens a volume restored from the snapshot. The volume is a
  * generic ephemeral volume, so Kubernetes creates and deletes it with the pod.
  */
-export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): Job {
+export function snapshotRestoreTestJob(frame: BackupFrame, plan: SnapshotRestoreTestPlan): Job {
   const { chain, snapshot, size, storageClassName } = plan;
-  const name = trialName(snapshot);
-  const own = { ...backupLabels(frame), [labels.component]: TRIAL_COMPONENT };
+  const name = restoreTestName(snapshot);
+  const jobLabels = { ...backupLabels(frame), [labels.component]: RESTORE_TEST_COMPONENT };
   const claim: PersistentVolumeClaim['spec'] = {
     accessModes: ['ReadWriteOnce'],
     ...(storageClassName === undefined ? {} : { storageClassName }),
@@ -73,13 +73,13 @@ export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): J
     resources: { requests: { storage: size } },
   };
   return manifest(
-    { apiVersion: 'batch/v1', kind: 'Job', name, namespace: frame.namespace, labels: own, owner: frame.owner },
+    { apiVersion: 'batch/v1', kind: 'Job', name, namespace: frame.namespace, labels: jobLabels, owner: frame.owner },
     {
       spec: {
         backoffLimit: 0,
         activeDeadlineSeconds: DEADLINE_SECONDS,
         template: {
-          metadata: { labels: own },
+          metadata: { labels: jobLabels },
           spec: {
             ...podDefaults(uids.geth),
             shareProcessNamespace: false,
@@ -100,7 +100,7 @@ export function snapshotTrialJob(frame: BackupFrame, plan: SnapshotTrialPlan): J
               },
             ],
             volumes: [
-              { name: VOLUME, ephemeral: { volumeClaimTemplate: { metadata: { labels: own }, spec: claim } } },
+              { name: VOLUME, ephemeral: { volumeClaimTemplate: { metadata: { labels: jobLabels }, spec: claim } } },
               { name: 'scratch', emptyDir: { sizeLimit: '64Mi' } },
             ],
           },

@@ -1,7 +1,7 @@
-import type { CallEvidence, DoorEvidence } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, type Control, fail, pass, pending, read, type Verdict } from '../control.ts';
-import type { DoorSeen, NodeSeen } from '../observations.ts';
-import { LOOK_AT_POD } from './processes.ts';
+import type { CallEvidence, GatewayEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { type Control, fail, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
+import type { GatewayObservation, NodeObservation } from '../observations.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 
 /** Checks the results of the gateway's self-test calls, all of which must be refused. */
 export const clientAuthorization: Control = {
@@ -9,50 +9,51 @@ export const clientAuthorization: Control = {
   sentence: 'Each ledger module is protected by enterprise authorization.',
   enforcedBy:
     "Clients authenticate with a JWT or a client certificate. A call is denied unless the token or its issuer's grants have a matching scope (rpc://module_method). The admin, miner and personal modules are never exposed. The only exposed debug method is debug_traceTransaction, which needs a member node with spec.rpc.tracing and a scope that names the method.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
 const REMEDY = 'The gateway accepts calls that it should refuse. Check its issuers and its image.';
 
-function verify(node: NodeSeen): Verdict {
-  const seen = doorOf(node);
-  if (!seen.known) return seen.verdict;
-  const { withoutToken, wrongScope, neverExposed } = seen.value;
+function verify(node: NodeObservation): Verdict {
+  const observed = readGatewayEvidence(node);
+  if (!observed.known) return observed.verdict;
+  const { withoutToken, wrongScope, neverExposed } = observed.value;
   const calls = [withoutToken, wrongScope, ...neverExposed];
   const evidence = calls.map(shownCall).join(', ');
   if (hasAnswer(withoutToken) && withoutToken.status !== 401)
-    return fail('a call without a token is not refused', REMEDY, evidence, seen.at);
+    return fail('a call without a token is not refused', REMEDY, evidence, observed.at);
   if (isLetThrough(wrongScope, ACCESS_DENIED))
-    return fail('a call without the required scope is not refused', REMEDY, evidence, seen.at);
+    return fail('a call without the required scope is not refused', REMEDY, evidence, observed.at);
   const answered = neverExposed
     .filter((call) => isLetThrough(call, ACCESS_DENIED, METHOD_NOT_FOUND))
     .map(({ what }) => what);
-  if (neverExposed.length === 0) return fail('the blocked methods were not tested', REMEDY, evidence, seen.at);
-  if (answered.length > 0) return fail(`the gateway does not block ${answered.join(', ')}`, REMEDY, evidence, seen.at);
-  if (!calls.every(hasAnswer)) return noAnswer(evidence, seen.at);
+  if (neverExposed.length === 0) return fail('the blocked methods were not tested', REMEDY, evidence, observed.at);
+  if (answered.length > 0)
+    return fail(`the gateway does not block ${answered.join(', ')}`, REMEDY, evidence, observed.at);
+  if (!calls.every(hasAnswer)) return noAnswer(evidence, observed.at);
   const tracing = node.declared.spec.rpc.tracing?.enabled
     ? '; debug_traceTransaction is enabled and needs a scope that names it'
     : '';
   return pass(
     `calls without a token, without the required scope or to blocked modules are refused${tracing}`,
     evidence,
-    seen.at,
+    observed.at,
   );
 }
 
 /** Reads the gateway's self-test evidence. */
-export function doorOf(node: DoorSeen) {
-  const evidence = read(node.evidence, 'the access control of the gateway', LOOK_AT_POD);
+export function readGatewayEvidence(node: GatewayObservation) {
+  const evidence = read(node.evidence, 'the access control of the gateway', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence;
-  const door: DoorEvidence | undefined = evidence.value.door;
-  if (door === undefined) {
+  const gateway: GatewayEvidence | undefined = evidence.value.door;
+  if (gateway === undefined) {
     return {
       known: false as const,
       verdict: fail('the gateway does not run its self-test calls', 'Update the sidecar.', '', evidence.at),
     };
   }
-  return { known: true as const, at: evidence.at, value: door };
+  return { known: true as const, at: evidence.at, value: gateway };
 }
 
 /** JSON-RPC error codes with which the gateway refuses a call. */

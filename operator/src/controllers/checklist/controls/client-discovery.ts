@@ -1,23 +1,23 @@
-import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
-import { gethArguments, hasFlag, LOOK_AT_POD } from './processes.ts';
-import { strangersAt } from './world.ts';
+import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
+import { CHECK_POD_REMEDY, gethArguments, hasFlag } from './processes.ts';
+import { verifyPeersAreMembers } from './world.ts';
 
 /** Checks the running geth's discovery flags, and that its peers are members. */
 export const clientDiscovery: Control = {
   id: 'client.discovery',
   sentence: 'Peer discovery is configured as the consortium requires.',
   enforcedBy: "The Consortium's spec.discovery is Static (the default) or Enabled, and is immutable.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
-function verify(node: NodeSeen, seen: Seen): Verdict {
+function verify(node: NodeObservation, observed: Observations): Verdict {
   const geth = gethArguments(node);
   if (!geth.known) return geth.verdict;
-  const status = read(node.status, 'the peers', LOOK_AT_POD);
+  const status = read(node.status, 'the peers', CHECK_POD_REMEDY);
   if (!status.known) return status.verdict;
-  const { discovery } = seen.consortium.declared.spec;
+  const { discovery } = observed.consortium.declared.spec;
   const off = hasFlag(geth.value, '--nodiscover');
   const times = [geth.at, status.at];
   const { peerIds = [] } = status.value;
@@ -32,7 +32,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
       ...times,
     );
   if (!permissioned) return fail('geth accepts unlisted peers', remedy, evidence, ...times);
-  const strangers = strangersAt([node], seen, evidence, status.at);
-  if (strangers !== undefined) return strangers;
+  const nonMembers = verifyPeersAreMembers([node], observed, evidence, status.at);
+  if (nonMembers !== undefined) return nonMembers;
   return pass(`peer discovery matches the Consortium (${discovery}), and all peers are members`, evidence, ...times);
 }

@@ -1,18 +1,18 @@
 import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
 import { consensusSettings } from '../../../domain/consensus/import-settings.ts';
-import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
+import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
 
 /** Scrapes the gateway as Prometheus would, and checks that the latest block is recent. */
 export const clientMetrics: Control = {
   id: 'client.metrics',
   sentence: 'Metrics collection is enabled.',
   enforcedBy: 'Metrics cannot be disabled. The gateway serves them over mutual TLS.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
-function verify(node: NodeSeen, seen: Seen): Verdict {
+function verify(node: NodeObservation, observed: Observations): Verdict {
   const remedy = 'Scrape /metrics on port 9443 of the pod, and check the log of the gateway.';
   const metrics = read(node.metrics, 'the metrics', remedy);
   if (!metrics.known) return metrics.verdict;
@@ -20,7 +20,7 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   const time = metrics.value.get('quorum_node_block_timestamp_seconds');
   if (block === undefined || time === undefined)
     return fail('the metrics do not report the head of the chain', remedy, '', metrics.at);
-  const limit = freshBlockLimit({ spec: seen.consortium.declared.spec }, block, settingsOf(node, seen));
+  const limit = freshBlockLimit({ spec: observed.consortium.declared.spec }, block, settingsOf(node, observed));
   const age = metrics.at.getTime() / 1000 - time;
   const evidence = `block ${block}, ${Math.round(age)} s old (limit ${limit} s)`;
   if (age > limit)
@@ -37,9 +37,10 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
  * Returns the block periods and timeouts that geth runs with. Undefined if geth does not report them, and callers then
  * use the declared ones.
  */
-export function settingsOf({ evidence }: NodeSeen, seen?: Seen) {
+export function settingsOf({ evidence }: NodeObservation, observed?: Observations) {
   const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
   return (
-    config && consensusSettings(config as Parameters<typeof consensusSettings>[0], seen?.consortium.declared.spec.geth)
+    config &&
+    consensusSettings(config as Parameters<typeof consensusSettings>[0], observed?.consortium.declared.spec.geth)
   );
 }

@@ -1,20 +1,20 @@
-import { AGE, type Control, fail, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen } from '../observations.ts';
-import { flagsLike, gethArguments, LOOK_AT_POD } from './processes.ts';
+import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { NodeObservation } from '../observations.ts';
+import { CHECK_POD_REMEDY, flagsLike, gethArguments } from './processes.ts';
 
 /** Checks the consensus that the running node reports. */
 export const clientNoRaft: Control = {
   id: 'client.no-raft',
   sentence: 'Raft is not used in a network with third parties.',
   enforcedBy: 'The measures of consortium.bft apply. The schema also rejects --raft and related flags.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
-function verify(node: NodeSeen): Verdict {
+function verify(node: NodeObservation): Verdict {
   const geth = gethArguments(node);
   if (!geth.known) return geth.verdict;
-  const status = read(node.status, 'the consensus', LOOK_AT_POD);
+  const status = read(node.status, 'the consensus', CHECK_POD_REMEDY);
   if (!status.known) return status.verdict;
   const flags = flagsLike(geth.value, /^--raft/);
   const { validators } = status.value;

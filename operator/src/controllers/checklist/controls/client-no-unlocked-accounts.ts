@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, pass, pending, type Verdict } from '../control.ts';
-import type { NodeSeen } from '../observations.ts';
-import { doorOf } from './client-authorization.ts';
+import { type Control, fail, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { NodeObservation } from '../observations.ts';
+import { readGatewayEvidence } from './client-authorization.ts';
 import { flagsLike, gethArguments } from './processes.ts';
 
 /** Checks that geth has no accounts and no way to unlock one. */
@@ -9,23 +9,23 @@ export const clientNoUnlockedAccounts: Control = {
   sentence: 'The client has no unlocked accounts.',
   enforcedBy:
     'The schema rejects --unlock and related flags. The keystore is empty and read-only, and the personal module is disabled.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
 const UNLOCKING = /^--(unlock|password|allow-insecure-unlock|signer|account-plugin)/;
 
-function verify(node: NodeSeen): Verdict {
+function verify(node: NodeObservation): Verdict {
   const geth = gethArguments(node);
   if (!geth.known) return geth.verdict;
-  const door = doorOf(node);
-  if (!door.known) return door.verdict;
+  const gateway = readGatewayEvidence(node);
+  if (!gateway.known) return gateway.verdict;
   const remedy =
     'Delete the pod. It is recreated from the spec. Remove the key from the node. User keys belong in the HSM.';
   const flags = flagsLike(geth.value, UNLOCKING);
-  const { accounts, modules } = door.value;
+  const { accounts, modules } = gateway.value;
   const evidence = `eth_accounts: ${accounts === undefined ? 'no answer' : JSON.stringify(accounts)}; modules: ${(modules ?? []).join(', ')}; unlock flags: ${flags.join(', ') || 'none'}`;
-  const times = [geth.at, door.at];
+  const times = [geth.at, gateway.at];
   if (flags.length > 0) return fail(`geth runs with ${flags.join(', ')}`, remedy, evidence, ...times);
   if (accounts !== undefined && accounts.length > 0) return fail('geth has local accounts', remedy, evidence, ...times);
   if (modules?.includes('personal')) return fail('the personal module is enabled', remedy, evidence, ...times);

@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { patched } from './patched.ts';
 
 /** Like host.patched, for the GoQuorum client only. */
@@ -6,6 +6,6 @@ export const clientPatched: Control = {
   id: 'client.patched',
   sentence: 'The GoQuorum client is patched.',
   enforcedBy: 'The measures of host.patched apply.',
-  maxAgeSeconds: AGE.look,
-  verify: { QuorumNode: (node, seen) => patched('client.patched', node, seen) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { QuorumNode: (node, observed) => patched('client.patched', node, observed) },
 };

@@ -1,7 +1,7 @@
-import { AGE, type Control, fail, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen, SignerSeen } from '../observations.ts';
+import { type Control, fail, MAX_AGE, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations, SignerObservation } from '../observations.ts';
 import { listenersVerdict } from './listeners.ts';
-import { everyPod, LOOK_AT_POD } from './processes.ts';
+import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
 
 /** Checks TLS handshakes with the gateway's ports. */
 export const clientTls: Control = {
@@ -9,13 +9,13 @@ export const clientTls: Control = {
   sentence: 'JSON-RPC traffic is encrypted with TLS in both directions.',
   enforcedBy:
     'The gateway is the only way to reach JSON-RPC, and it requires TLS 1.2 or later. Certificates are rotated without a restart.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify, HsmSigner: verify },
 };
 
-function verify(subject: NodeSeen | SignerSeen, { now }: Seen): Verdict | undefined {
-  return everyPod(subject, (door) => {
-    const evidence = read(door.evidence, 'the TLS handshake', LOOK_AT_POD);
+function verify(subject: NodeObservation | SignerObservation, { now }: Observations): Verdict | undefined {
+  return everyPod(subject, (gateway) => {
+    const evidence = read(gateway.evidence, 'the TLS handshake', CHECK_POD_REMEDY);
     if (!evidence.known) return evidence.verdict;
     const { listeners } = evidence.value;
     if (listeners === undefined)

@@ -1,18 +1,18 @@
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import {
-  AGE,
   type Control,
   fail,
   firstFailure,
   lacking,
   listed,
+  MAX_AGE,
   pass,
   pending,
   read,
   type Verdict,
 } from '../control.ts';
-import type { MachineSeen, NodeSeen, Seen } from '../observations.ts';
+import type { KubeNodeObservation, NodeObservation, Observations } from '../observations.ts';
 import { addressOf, atHead, readAll } from './world.ts';
 
 const REMEDY_SPREAD =
@@ -22,7 +22,7 @@ const REMEDY_SPREAD =
 const NO_ZONE = '(no zone label)';
 
 /** Validators that the Consortium does not declare count as one organization. */
-const NOBODY_KNOWS = '(not declared)';
+const UNDECLARED = '(not declared)';
 
 /**
  * Validator sets are compared only among nodes within this many blocks of the head. A syncing node reports an old set.
@@ -35,15 +35,15 @@ export const consortiumBft: Control = {
   sentence: 'The network uses Byzantine fault tolerant consensus when participants do not trust each other.',
   enforcedBy:
     'The schema requires QBFT or IBFT, and allows Raft only for a single organization in Development. In a Production network that was not imported, no organization may have more validators than the network tolerates losing.',
-  maxAgeSeconds: AGE.look,
-  verify: { Consortium: (_, seen) => verify(seen) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { Consortium: (_, observed) => verify(observed) },
 };
 
-function verify(seen: Seen): Verdict {
-  const status = readAll(seen.nodes, (node) => node.status, 'the status of the nodes');
+function verify(observed: Observations): Verdict {
+  const status = readAll(observed.nodes, (node) => node.status, 'the status of the nodes');
   if (!status.known) return status.verdict;
   const kubeNodes = read(
-    seen.cluster.kubeNodes,
+    observed.cluster.kubeNodes,
     'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
@@ -52,12 +52,12 @@ function verify(seen: Seen): Verdict {
   const silent = status.value.filter(({ value }) => !value.reachable).map(({ of }) => of.name);
   const at = status.at;
   const hashes = [...new Set(reached.flatMap(({ value }) => value.genesisHash ?? []))];
-  const untold = reached.filter(({ value }) => value.genesisHash === undefined).map(({ of }) => of.name);
+  const withoutHash = reached.filter(({ value }) => value.genesisHash === undefined).map(({ of }) => of.name);
   const settings = differentSettings(reached);
   const sets = [...new Set(reached.map(({ value }) => value.validators?.join() ?? ''))];
   const validators = atHead(reached)?.value.validators ?? [];
   const tolerated = Math.floor((validators.length - 1) / 3);
-  const evidence = `${validators.length} validators, f = ${tolerated}; genesis ${hashes.join(', ')}${untold.length > 0 ? `, not reported by ${listed(untold)}` : ''}`;
+  const evidence = `${validators.length} validators, f = ${tolerated}; genesis ${hashes.join(', ')}${withoutHash.length > 0 ? `, not reported by ${listed(withoutHash)}` : ''}`;
   return firstFailure(
     [
       () =>
@@ -105,7 +105,7 @@ function verify(seen: Seen): Verdict {
       () =>
         tolerated < 1 ? lacking('spread', 'no faulty validator is tolerated', REMEDY_SPREAD, evidence, at) : undefined,
       () => {
-        const over = concentrations(seen, kubeNodes.value, validators, tolerated);
+        const over = concentrations(observed, kubeNodes.value, validators, tolerated);
         return over.length > 0
           ? lacking(
               'spread',
@@ -122,22 +122,22 @@ function verify(seen: Seen): Verdict {
   );
 }
 
-type Reached = readonly { readonly of: NodeSeen; readonly value: NodeStatus }[];
+type Reached = readonly { readonly of: NodeObservation; readonly value: NodeStatus }[];
 
 /**
  * Lists the consensus settings that differ between the running geths. Older sidecars do not query geth, so their
  * configuration hashes are compared instead.
  */
 function differentSettings(reached: Reached): string[] {
-  const told = reached.flatMap(({ of: { name, evidence } }) => {
+  const reported = reached.flatMap(({ of: { name, evidence } }) => {
     const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
     return config === undefined ? [] : [{ name, config: config as Configuration }];
   });
-  const [first, ...others] = told;
+  const [first, ...others] = reported;
   const found = others.flatMap(({ name, config }) =>
     configurationDifferences(first!.config, config).map((setting) => `${name}: ${setting}`),
   );
-  if (found.length > 0 || told.length === reached.length) return found;
+  if (found.length > 0 || reported.length === reached.length) return found;
   const given = new Set(reached.flatMap(({ value }) => value.configHash ?? []));
   return given.size > 1 ? [...given] : [];
 }
@@ -157,8 +157,8 @@ function validatorSets(reached: Reached): Map<string, string> {
 
 /** Lists the organizations, Kubernetes nodes and zones that have more than `f` validators. */
 function concentrations(
-  seen: Seen,
-  kubeNodes: readonly MachineSeen[],
+  observed: Observations,
+  kubeNodes: readonly KubeNodeObservation[],
   validators: readonly string[],
   f: number,
 ): { what: string; shown: string }[] {
@@ -171,15 +171,15 @@ function concentrations(
   const count = (map: Map<string, number>, key: string | undefined) => {
     if (key !== undefined) map.set(key, (map.get(key) ?? 0) + 1);
   };
-  const nodes = new Map(seen.nodes.flatMap((node) => (addressOf(node) ? [[addressOf(node)!, node] as const] : [])));
+  const nodes = new Map(observed.nodes.flatMap((node) => (addressOf(node) ? [[addressOf(node)!, node] as const] : [])));
   const remote = new Map(
-    seen.consortium.declared.spec.validators.flatMap(({ address, organization }) =>
+    observed.consortium.declared.spec.validators.flatMap(({ address, organization }) =>
       address === undefined ? [] : [[address.toLowerCase(), organization] as const],
     ),
   );
   for (const address of validators) {
     const node = nodes.get(address);
-    count(counts.organization, node?.organization ?? remote.get(address) ?? NOBODY_KNOWS);
+    count(counts.organization, node?.organization ?? remote.get(address) ?? UNDECLARED);
     const kubeNode = node?.pod !== undefined && 'value' in node.pod ? node.pod.value.kubeNode : undefined;
     count(counts['Kubernetes node'], kubeNode);
     count(counts.zone, kubeNode === undefined ? undefined : (zones.get(kubeNode) ?? NO_ZONE));

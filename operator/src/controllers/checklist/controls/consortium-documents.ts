@@ -1,6 +1,6 @@
 import { attestationEnds } from '../../../domain/directory/attestations.ts';
 import { attested, type Control, fail, lacking, type Verdict } from '../control.ts';
-import type { DocumentSeen, Seen } from '../observations.ts';
+import type { DocumentObservation, Observations } from '../observations.ts';
 
 /** Checks that each governance document has an unexpired attestation. */
 export const consortiumDocuments: Control = {
@@ -13,7 +13,7 @@ export const consortiumDocuments: Control = {
   verify: { Document: verify },
 };
 
-function verify({ name, declared }: DocumentSeen, { now }: Seen): Verdict {
+function verify({ name, declared }: DocumentObservation, { now }: Observations): Verdict {
   const remedy = `Set spec.documents.${name} of the Consortium: url, sha256, by, date and expires.`;
   if (declared === undefined) return lacking('declarations', 'the document is not declared', remedy);
   const { url, sha256, by, date, expires } = declared;

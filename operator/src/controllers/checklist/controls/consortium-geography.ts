@@ -1,9 +1,17 @@
 import type { Reading } from '../../../domain/backup/looks.ts';
-import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } from '../control.ts';
-import type { MachineSeen, NodeSeen, PodSeen, Seen, SignerSeen, TesseraSeen, VolumeSeen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
-import { databasePlace } from './database-place.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type {
+  KubeNodeObservation,
+  NodeObservation,
+  Observations,
+  PodObservation,
+  SignerObservation,
+  TesseraObservation,
+  VolumeObservation,
+} from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
+import { databaseLocation } from './database-place.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 import { organizationOf } from './world.ts';
 
 /** Checks the region labels of the hosts and volumes of every pod, and of the payload and signer databases. */
@@ -12,15 +20,18 @@ export const consortiumGeography: Control = {
   sentence: 'Payload data stays in its legal jurisdiction.',
   enforcedBy:
     'The operator turns organizations[].jurisdictions into required node affinity and storage topology for every pod that holds data.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify, TesseraNode: verify, HsmSigner: verify },
 };
 
 const REMEDY =
   'Move the pods and their data to Kubernetes nodes and volumes whose label topology.kubernetes.io/region names an allowed region.';
 
-function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdict | undefined {
-  const allowed = organizationOf(seen, subject.organization)?.declared.jurisdictions ?? [];
+function verify(
+  subject: NodeObservation | TesseraObservation | SignerObservation,
+  observed: Observations,
+): Verdict | undefined {
+  const allowed = organizationOf(observed, subject.organization)?.declared.jurisdictions ?? [];
   if (allowed.length === 0) {
     return lacking(
       'declarations',
@@ -29,15 +40,15 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
     );
   }
   const kubeNodes = read(
-    seen.cluster.kubeNodes,
+    observed.cluster.kubeNodes,
     'the Kubernetes nodes',
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
   if (!kubeNodes.known) return kubeNodes.verdict;
-  const look = (pod: Placed) => inside(pod, kubeNodes, allowed);
-  if (subject.kind === 'QuorumNode') return look(subject);
-  const pods = subject.kind === 'HsmSigner' ? verifySigner(subject, look) : verdictOfAll(subject.pods, look);
-  const data = databasePlace(subject);
+  const check = (pod: Placed) => checkRegions(pod, kubeNodes, allowed);
+  if (subject.kind === 'QuorumNode') return check(subject);
+  const pods = subject.kind === 'HsmSigner' ? verifySigner(subject, check) : verdictOfAll(subject.pods, check);
+  const data = databaseLocation(subject);
   if (data.kind === 'own' || (pods !== undefined && pods.verdict !== 'Pass')) return pods;
   if (data.kind === 'unseen') return data.verdict;
   if (data.kind === 'seen') {
@@ -47,9 +58,9 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
     return pass(pods.reason, `${pods.evidence}; ${database.evidence}`, pods.observedAt!, data.at);
   }
   const what = subject.kind === 'HsmSigner' ? 'user data' : 'payloads';
-  const asks = `that the database ${data.host} keeps ${what} in ${listed(allowed)}`;
-  const said = attestation(seen, 'consortium.geography', subject.organization, asks);
-  return pods === undefined ? said : seenAndAttested(pods, said);
+  const claim = `that the database ${data.host} keeps ${what} in ${listed(allowed)}`;
+  const attestationVerdict = attestation(observed, 'consortium.geography', subject.organization, claim);
+  return pods === undefined ? attestationVerdict : observedAndAttested(pods, attestationVerdict);
 }
 
 /**
@@ -57,32 +68,32 @@ function verify(subject: NodeSeen | TesseraSeen | SignerSeen, seen: Seen): Verdi
  * transactions with their private arguments, and the audit log.
  */
 function verifySigner(
-  { declared, gateways, databasePod, databaseVolumes }: SignerSeen,
-  look: (pod: Placed) => Verdict,
+  { declared, gateways, databasePod, databaseVolumes }: SignerObservation,
+  check: (pod: Placed) => Verdict,
 ): Verdict | undefined {
   const { placement, database } = declared.spec;
   const pods: (Placed & { readonly name: string })[] = [
     ...(placement === 'Deployment' ? gateways : []),
     ...(database.provision === undefined ? [] : [{ name: 'database', pod: databasePod, volumes: databaseVolumes }]),
   ];
-  return pods.length === 0 ? undefined : verdictOfAll(pods, look);
+  return pods.length === 0 ? undefined : verdictOfAll(pods, check);
 }
 
 /** A pod and its volumes, if any. */
 interface Placed {
-  readonly pod?: Reading<PodSeen> | undefined;
-  readonly volumes?: Reading<readonly VolumeSeen[]> | undefined;
+  readonly pod?: Reading<PodObservation> | undefined;
+  readonly volumes?: Reading<readonly VolumeObservation[]> | undefined;
 }
 
 /** Checks that a pod and its volumes are in the allowed regions. */
-function inside(
+function checkRegions(
   { pod: podReading, volumes: volumesReading }: Placed,
-  kubeNodes: { readonly value: readonly MachineSeen[]; readonly at: Date },
+  kubeNodes: { readonly value: readonly KubeNodeObservation[]; readonly at: Date },
   allowed: readonly string[],
 ): Verdict {
-  const pod = read(podReading, 'the pod', LOOK_AT_POD);
+  const pod = read(podReading, 'the pod', CHECK_POD_REMEDY);
   if (!pod.known) return pod.verdict;
-  if (pod.value.kubeNode === undefined) return fail('the pod is not scheduled', LOOK_AT_POD, '', pod.at);
+  if (pod.value.kubeNode === undefined) return fail('the pod is not scheduled', CHECK_POD_REMEDY, '', pod.at);
   const volumes =
     pod.value.claims.length === 0
       ? { known: true as const, value: [], at: pod.at }
@@ -112,11 +123,11 @@ function verdictOn(places: readonly Place[], allowed: readonly string[], ...time
 
 /** Returns the regions of a pod's Kubernetes node and volumes. An unscheduled pod can still have volumes. */
 function placesOf(
-  { pod, volumes }: { readonly pod: PodSeen; readonly volumes: readonly VolumeSeen[] },
-  kubeNodes: readonly MachineSeen[],
+  { pod, volumes }: { readonly pod: PodObservation; readonly volumes: readonly VolumeObservation[] },
+  kubeNodes: readonly KubeNodeObservation[],
 ): Place[] {
   const region = (name: string) => kubeNodes.find((one) => one.name === name)?.region;
-  const regionsOf = ({ regions, kubeNodes: on, zones = [] }: VolumeSeen) => {
+  const regionsOf = ({ regions, kubeNodes: on, zones = [] }: VolumeObservation) => {
     if (regions.length > 0) return regions;
     // A local volume has the region of its host. A zonal volume has the regions of the zone's hosts.
     const found = on.length > 0 ? on.map(region) : zones.flatMap((zone) => inZone(zone, kubeNodes));
@@ -131,7 +142,7 @@ function placesOf(
 }
 
 /** Returns the regions of a zone's hosts. There are several if regions reuse a zone name. */
-function inZone(zone: string, kubeNodes: readonly MachineSeen[]): (string | undefined)[] {
+function inZone(zone: string, kubeNodes: readonly KubeNodeObservation[]): (string | undefined)[] {
   const there = kubeNodes.filter((one) => one.zone === zone);
   return there.length === 0 ? [undefined] : [...new Set(there.map(({ region }) => region))];
 }

@@ -9,7 +9,7 @@ export const consortiumPrivacy: Control = {
     'Each organization declares its policy in organizations[].privacyPolicy, and attests that it follows the policy.',
   maxAgeSeconds: 0,
   verify: {
-    Organization: ({ declared }, seen) => {
+    Organization: ({ declared }, observed) => {
       if (!declared.hosted) return notApplicable('the organization runs in another cluster, where it is checked');
       if (declared.privacyPolicy === undefined) {
         return lacking(
@@ -18,7 +18,7 @@ export const consortiumPrivacy: Control = {
           'Set organizations[].privacyPolicy.',
         );
       }
-      return attestation(seen, 'consortium.privacy', declared.name, 'that the privacy policy is followed');
+      return attestation(observed, 'consortium.privacy', declared.name, 'that the privacy policy is followed');
     },
   },
 };

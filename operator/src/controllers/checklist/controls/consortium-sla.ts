@@ -1,6 +1,16 @@
 import { blockAge, freshBlockLimit } from '../../../domain/consensus/block-age.ts';
-import { AGE, type Control, fail, lacking, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
-import type { OrganizationSeen, Seen } from '../observations.ts';
+import {
+  type Control,
+  fail,
+  lacking,
+  listed,
+  MAX_AGE,
+  notApplicable,
+  pass,
+  pending,
+  type Verdict,
+} from '../control.ts';
+import type { Observations, OrganizationObservation } from '../observations.ts';
 import { settingsOf } from './client-metrics.ts';
 import { addressOf, atHead, readAll } from './world.ts';
 
@@ -10,12 +20,12 @@ export const consortiumSla: Control = {
   sentence: 'Members provide a reasonable service level.',
   enforcedBy:
     'Each organization declares its availability in organizations[].sla.availability. Disruption budgets and rollouts never stop more validators than the network tolerates losing.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { Organization: verify },
 };
 
-function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
-  const own = validatorsOf(name, seen);
+function verify({ name, declared }: OrganizationObservation, observed: Observations): Verdict {
+  const own = validatorsOf(name, observed);
   if (own.length === 0) return notApplicable('the organization has no validator');
   const target = declared.sla?.availability;
   if (target === undefined) {
@@ -25,7 +35,7 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
       'Set organizations[].sla.availability, in percent.',
     );
   }
-  const status = readAll(seen.nodes, (node) => node.status, 'the sealing activity');
+  const status = readAll(observed.nodes, (node) => node.status, 'the sealing activity');
   if (!status.known) return status.verdict;
   const counting = atHead(status.value.filter(({ value }) => value.sealers && value.sealersWindow));
   if (counting === undefined)
@@ -45,9 +55,9 @@ function verify({ name, declared }: OrganizationSeen, seen: Seen): Verdict {
     );
   const { sealers = {}, sealersWindow = 0, validators = [], blockNumber } = counting.value;
   // Sealing statistics are meaningless if the latest block is old.
-  const { spec } = seen.consortium.declared;
+  const { spec } = observed.consortium.declared;
   const isFresh =
-    (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, seen));
+    (blockAge(counting.value) ?? Infinity) <= freshBlockLimit({ spec }, blockNumber, settingsOf(counting.of, observed));
   if (!isFresh) {
     const remedy =
       'Check condition ChainProgressing of the Consortium. Too few validators are sealing, or they cannot reach each other.';
@@ -79,11 +89,11 @@ interface Validator {
 }
 
 /** Returns the organization's validators that run in this cluster or have a declared address. */
-function validatorsOf(organization: string, seen: Seen): Validator[] {
-  return seen.consortium.declared.spec.validators.flatMap(({ organization: of, node: name = '', address }) => {
+function validatorsOf(organization: string, observed: Observations): Validator[] {
+  return observed.consortium.declared.spec.validators.flatMap(({ organization: of, node: name = '', address }) => {
     if (of !== organization) return [];
     if (address !== undefined) return [{ name, address: address.toLowerCase() }];
-    const node = seen.nodes.find((one) => one.organization === organization && one.name === name);
+    const node = observed.nodes.find((one) => one.organization === organization && one.name === name);
     return node === undefined ? [] : [{ name, address: addressOf(node) }];
   });
 }

@@ -1,17 +1,17 @@
 import type { DeclaredDatabase } from '../../../domain/workload/database-pods.ts';
 import { fail, read, type Verdict } from '../control.ts';
-import type { DatabasePodSeen, SignerSeen, TesseraSeen } from '../observations.ts';
+import type { DatabasePodObservation, SignerObservation, TesseraObservation } from '../observations.ts';
 
-type Place =
+type DatabaseLocation =
   /** Embedded, or in a pod that the operator runs. */
   | { readonly kind: 'own' }
   /** On a server whose pods are unknown or not readable by the operator. */
   | { readonly kind: 'elsewhere'; readonly host: string }
-  | { readonly kind: 'seen'; readonly at: Date; readonly pods: readonly DatabasePodSeen[] }
+  | { readonly kind: 'seen'; readonly at: Date; readonly pods: readonly DatabasePodObservation[] }
   | { readonly kind: 'unseen'; readonly verdict: Verdict };
 
 /** Locates the database of a Tessera or signer. */
-export function databasePlace({ declared, database }: TesseraSeen | SignerSeen): Place {
+export function databaseLocation({ declared, database }: TesseraObservation | SignerObservation): DatabaseLocation {
   const { clusterRef, postgres }: DeclaredDatabase = declared.spec.database;
   if (clusterRef) {
     const remedy = `Check the CloudNativePG Cluster ${clusterRef.name} and its pods, in the namespace of the TesseraNode.`;
@@ -25,11 +25,11 @@ export function databasePlace({ declared, database }: TesseraSeen | SignerSeen):
 }
 
 /** @param none the reason to report if the database has no pods */
-function placeOf(database: TesseraSeen['database'], none: string, remedy: string): Place {
-  const seen = read(database, 'the pods of its database', remedy);
-  if (!seen.known) return { kind: 'unseen', verdict: seen.verdict };
-  if (seen.value.length === 0) return { kind: 'unseen', verdict: fail(none, remedy, '', seen.at) };
-  if (seen.value.every(({ pod }) => pod.kubeNode === undefined))
-    return { kind: 'unseen', verdict: fail('no pod of its database runs', remedy, '', seen.at) };
-  return { kind: 'seen', at: seen.at, pods: seen.value };
+function placeOf(database: TesseraObservation['database'], none: string, remedy: string): DatabaseLocation {
+  const observed = read(database, 'the pods of its database', remedy);
+  if (!observed.known) return { kind: 'unseen', verdict: observed.verdict };
+  if (observed.value.length === 0) return { kind: 'unseen', verdict: fail(none, remedy, '', observed.at) };
+  if (observed.value.every(({ pod }) => pod.kubeNode === undefined))
+    return { kind: 'unseen', verdict: fail('no pod of its database runs', remedy, '', observed.at) };
+  return { kind: 'seen', at: observed.at, pods: observed.value };
 }

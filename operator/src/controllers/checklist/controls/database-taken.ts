@@ -1,6 +1,6 @@
-import type { DatabaseAnswer, Evidence } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, fail, pass, pending, type Verdict } from '../control.ts';
-import type { TesseraSeen } from '../observations.ts';
+import type { DatabaseLoginResult, Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { fail, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { TesseraObservation } from '../observations.ts';
 
 const REMEDY =
   'In pg_hba.conf, allow Tessera only through hostssl with method cert, and set its certificate in spec.database. See docs/tessera.md.';
@@ -10,18 +10,18 @@ const REMEDY =
  * @param closed plaintext must always be refused, and this says whether clients without a certificate must be too
  */
 export function databaseRefuses(
-  { declared }: Pick<TesseraSeen, 'declared'>,
+  { declared }: Pick<TesseraObservation, 'declared'>,
   { database }: Evidence,
-  closed: { readonly toStrangers: boolean },
+  closed: { readonly withoutCertificate: boolean },
   { now, at }: { readonly now: Date; readonly at: Date },
 ): Verdict {
   if (declared.spec.database.embedded !== undefined) return pass('it connects to no database', 'embedded database', at);
   if (database === undefined) return pending('its database has not been tested yet', REMEDY, '', at);
   const { time, plaintext, withoutCertificate } = database;
   const shown = `database login without TLS: ${answer(plaintext)}; without a certificate: ${answer(withoutCertificate)}`;
-  if (now.getTime() - Date.parse(time) > AGE.burst * 1000)
-    return fail(`its database was last tested more than ${AGE.burst} seconds ago`, REMEDY, shown, at);
-  const tried = [plaintext, ...(closed.toStrangers ? [withoutCertificate] : [])];
+  if (now.getTime() - Date.parse(time) > MAX_AGE.burst * 1000)
+    return fail(`its database was last tested more than ${MAX_AGE.burst} seconds ago`, REMEDY, shown, at);
+  const tried = [plaintext, ...(closed.withoutCertificate ? [withoutCertificate] : [])];
   if (isOpen(plaintext)) return fail('its database accepts connections without TLS', REMEDY, shown, at);
   if (tried.some(isOpen)) return fail('its database accepts clients without a certificate', REMEDY, shown, at);
   if (tried.some(({ outcome }) => outcome === 'unreachable'))
@@ -29,9 +29,9 @@ export function databaseRefuses(
   return pass('its database refuses insecure connections', shown, at);
 }
 
-const isOpen = ({ outcome }: DatabaseAnswer) => outcome === 'admitted' || outcome === 'asksPassword';
+const isOpen = ({ outcome }: DatabaseLoginResult) => outcome === 'admitted' || outcome === 'asksPassword';
 
-function answer(one: DatabaseAnswer): string {
+function answer(one: DatabaseLoginResult): string {
   if ('error' in one) return `${one.outcome} (${one.error})`;
   return one.outcome === 'asksPassword' ? 'password requested' : one.outcome;
 }

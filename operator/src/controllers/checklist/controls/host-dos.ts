@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, lacking, pass, pending, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
-import { LOOK_AT_POD } from './processes.ts';
+import { type Control, fail, lacking, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 
 /** Checks the running gateway's limits and the result of its rate limit test. */
 export const hostDos: Control = {
@@ -8,24 +8,24 @@ export const hostDos: Control = {
   sentence: 'The service level is maintained during a denial-of-service attack.',
   enforcedBy:
     'The gateway limits the request rate, concurrency, body size and batch size. Pods have the Guaranteed QoS class, and geth limits its number of peers.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
-function verify(node: NodeSeen, { now }: Seen): Verdict {
-  const pod = read(node.pod, 'the pod', LOOK_AT_POD);
+function verify(node: NodeObservation, { now }: Observations): Verdict {
+  const pod = read(node.pod, 'the pod', CHECK_POD_REMEDY);
   if (!pod.known) return pod.verdict;
-  const evidence = read(node.evidence, 'the limits of the gateway', LOOK_AT_POD);
+  const evidence = read(node.evidence, 'the limits of the gateway', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
-  const { door, burst } = evidence.value;
+  const { door: gateway, burst } = evidence.value;
   const times = [pod.at, evidence.at];
-  if (door === undefined) return fail('the gateway does not report its limits', 'Update the sidecar.', '', ...times);
-  const limits = Object.entries(door.limits)
+  if (gateway === undefined) return fail('the gateway does not report its limits', 'Update the sidecar.', '', ...times);
+  const limits = Object.entries(gateway.limits)
     .map(([name, value]) => `${name} ${value}`)
     .join(', ');
   const declared = node.declared.spec.rpc.limits;
   const differs = Object.entries(declared).filter(
-    ([name, value]) => door.limits[name as keyof typeof door.limits] !== value,
+    ([name, value]) => gateway.limits[name as keyof typeof gateway.limits] !== value,
   );
   if (differs.length > 0) {
     return fail(
@@ -39,8 +39,8 @@ function verify(node: NodeSeen, { now }: Seen): Verdict {
     'Check the metrics quorum_door_* of the node. Its limits must refuse one caller and still serve the others.';
   if (burst === undefined) return pending('the rate limit has not been tested yet', remedy, limits, ...times);
   const shown = `${limits}; refused ${burst.refused} of ${burst.sent} concurrent requests; QoS class ${pod.value.qosClass ?? 'unknown'}`;
-  if (now.getTime() - Date.parse(burst.time) > AGE.burst * 1000) {
-    return fail(`the last rate limit test is older than ${AGE.burst} seconds`, remedy, shown, ...times);
+  if (now.getTime() - Date.parse(burst.time) > MAX_AGE.burst * 1000) {
+    return fail(`the last rate limit test is older than ${MAX_AGE.burst} seconds`, remedy, shown, ...times);
   }
   if (burst.refused === 0) return fail('a burst of requests is not refused', remedy, shown, ...times);
   if (!burst.othersServed)

@@ -1,8 +1,8 @@
 import { HSM_DAEMON } from '@quorum-operator/common/base/names.ts';
-import { AGE, type Control, fail, listed, read, type Verdict } from '../control.ts';
-import type { ReplicaSeen } from '../observations.ts';
+import { type Control, fail, listed, MAX_AGE, read, type Verdict } from '../control.ts';
+import type { ReplicaObservation } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
-import { everyPod, everyProcess, hardeningShown, LOOK_AT_POD, notHardened } from './processes.ts';
+import { CHECK_POD_REMEDY, everyPod, everyProcess, hardeningShown, notHardened } from './processes.ts';
 
 /** Checks the processes as the kernel reports them, and the pod as the API server reports it. */
 export const hostHardened: Control = {
@@ -10,7 +10,7 @@ export const hostHardened: Control = {
   sentence: 'The host is hardened: it runs no unnecessary service, and no process runs as root.',
   enforcedBy:
     'Pods meet the restricted Pod Security Standard. They run as non-root users with a read-only root file system and a seccomp profile. They have no capabilities and no service account token.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: hardenedPods, HsmSigner: hardenedPods },
 };
 
@@ -32,8 +32,8 @@ export function hardenedPod(subject: Exclude<WithPods, { kind: 'HsmSigner' }>): 
   return hardenedPods(subject)!;
 }
 
-function hardened(subject: ReplicaSeen, declared: readonly string[]): Verdict {
-  const pod = read(subject.pod, 'the pod', LOOK_AT_POD);
+function hardened(subject: ReplicaObservation, declared: readonly string[]): Verdict {
+  const pod = read(subject.pod, 'the pod', CHECK_POD_REMEDY);
   if (!pod.known) return pod.verdict;
   if (pod.value.serviceAccountToken) {
     return fail('a service account token is mounted', REMEDY, '', pod.at);
@@ -48,7 +48,7 @@ function hardened(subject: ReplicaSeen, declared: readonly string[]): Verdict {
     return fail('the pod has an undeclared container', webhook, listed(added), pod.at);
   }
   return (
-    strangers(subject) ??
+    nonMembers(subject) ??
     everyProcess(subject, notHardened, {
       reason: 'no process has more privileges than it needs',
       remedy: REMEDY,
@@ -61,22 +61,22 @@ function hardened(subject: ReplicaSeen, declared: readonly string[]): Verdict {
  * The HSM daemon is declared if the configuration of the pod's gateway names it. The signer's spec may be ahead of the
  * pod. Without evidence the daemon is assumed declared, and the control fails for the missing evidence.
  */
-function declaredDaemon({ evidence }: ReplicaSeen): string[] {
-  const seen = read(evidence, 'the processes in the pod', LOOK_AT_POD);
-  if (!seen.known) return [HSM_DAEMON];
-  const { processes, missing } = seen.value;
+function declaredDaemon({ evidence }: ReplicaObservation): string[] {
+  const observed = read(evidence, 'the processes in the pod', CHECK_POD_REMEDY);
+  if (!observed.known) return [HSM_DAEMON];
+  const { processes, missing } = observed.value;
   return [...processes.map(({ container }) => container), ...missing].filter((name) => name === HSM_DAEMON);
 }
 
 /** Fails if the pod has a process that belongs to none of its programs, such as one started by exec. */
-function strangers({ evidence }: ReplicaSeen): Verdict | undefined {
-  const seen = read(evidence, 'the processes in the pod', LOOK_AT_POD);
-  if (!seen.known) return seen.verdict;
-  const { others, missing } = seen.value;
+function nonMembers({ evidence }: ReplicaObservation): Verdict | undefined {
+  const observed = read(evidence, 'the processes in the pod', CHECK_POD_REMEDY);
+  if (!observed.known) return observed.verdict;
+  const { others, missing } = observed.value;
   if (others === undefined)
-    return fail('the other processes in the pod are not reported', 'Update the sidecar.', '', seen.at);
+    return fail('the other processes in the pod are not reported', 'Update the sidecar.', '', observed.at);
   // While a program is missing, the other processes may be its init containers.
   if (others.length === 0 || missing.length > 0) return undefined;
   const shown = listed(others.map(({ program, uid, pid }) => `${program} (uid ${uid}, pid ${pid})`));
-  return fail('an unexpected process runs in the pod', REMEDY, shown, seen.at);
+  return fail('an unexpected process runs in the pod', REMEDY, shown, observed.at);
 }

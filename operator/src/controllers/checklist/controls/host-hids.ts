@@ -1,8 +1,8 @@
-import { AGE, type Control, type Verdict } from '../control.ts';
-import type { Seen } from '../observations.ts';
+import { type Control, MAX_AGE, type Verdict } from '../control.ts';
+import type { Observations } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
 import { everyPod } from './processes.ts';
-import { watchedMachine } from './sensors.ts';
+import { verifyHostAgent } from './sensors.ts';
 
 /** Checks for a ready sensor on every Kubernetes node that runs ledger pods. */
 export const hostHids: Control = {
@@ -10,12 +10,12 @@ export const hostHids: Control = {
   sentence: 'Hosts run an intrusion detection system.',
   enforcedBy:
     'Your platform runs a sensor on every Kubernetes node. The chart has Falco rules for unexpected processes, writes and connections in node, Tessera and signer pods.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify, TesseraNode: verify, HsmSigner: verify },
 };
 
-function verify(subject: WithPods, { cluster }: Seen): Verdict | undefined {
-  return everyPod(subject, (pod) => watchedMachine(pod, cluster.sensors, sensor));
+function verify(subject: WithPods, { cluster }: Observations): Verdict | undefined {
+  return everyPod(subject, (pod) => verifyHostAgent(pod, cluster.sensors, sensor));
 }
 
 const sensor = {

@@ -1,9 +1,9 @@
 import type { Reading } from '../../../domain/backup/looks.ts';
-import { AGE, type Control, fail, lacking, notApplicable, pass, pending, read, type Verdict } from '../control.ts';
-import type { NodeSeen, PodSeen, Seen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
-import { databasePlace } from './database-place.ts';
-import { LOOK_AT_POD } from './processes.ts';
+import { type Control, fail, lacking, MAX_AGE, notApplicable, pass, pending, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations, PodObservation } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
+import { databaseLocation } from './database-place.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 import { tesseraOf } from './world.ts';
 
 /** Checks that geth, Tessera and the databases run on different Kubernetes nodes. */
@@ -11,7 +11,7 @@ export const hostIsolation: Control = {
   id: 'host.isolation',
   sentence: "The GoQuorum client, Tessera and Tessera's database run on separate hosts.",
   enforcedBy: 'The pods have required anti-affinity. Only environment Development relaxes it.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: verify },
 };
 
@@ -23,12 +23,12 @@ interface Place {
   readonly at: Date;
 }
 
-function verify(node: NodeSeen, seen: Seen): Verdict {
-  const tessera = tesseraOf(seen, node);
-  const signer = seen.signers.find(
+function verify(node: NodeObservation, observed: Observations): Verdict {
+  const tessera = tesseraOf(observed, node);
+  const signer = observed.signers.find(
     ({ name, namespace }) => namespace === node.namespace && name === node.declared.spec.signerRef?.name,
   );
-  const others: [string, Reading<PodSeen> | undefined][] = [];
+  const others: [string, Reading<PodObservation> | undefined][] = [];
   for (const { pod } of tessera?.pods ?? []) others.push([`TesseraNode ${tessera!.name}`, pod]);
   if (signer?.declared.spec.database.provision !== undefined)
     others.push([`database of ${signer.name}`, signer.databasePod]);
@@ -45,31 +45,35 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
   }
   const places: Place[] = [];
   for (const [part, reading] of [['geth', node.pod] as const, ...others]) {
-    const pod = read(reading, `the Kubernetes node of ${part === 'geth' ? 'the pod' : `the ${part}`}`, LOOK_AT_POD);
+    const pod = read(
+      reading,
+      `the Kubernetes node of ${part === 'geth' ? 'the pod' : `the ${part}`}`,
+      CHECK_POD_REMEDY,
+    );
     if (!pod.known) return pod.verdict;
     places.push({ part, pod: pod.value.name, kubeNode: pod.value.kubeNode, at: pod.at });
   }
-  const payloads = tessera && databasePlace(tessera);
+  const payloads = tessera && databaseLocation(tessera);
   if (payloads?.kind === 'unseen') return payloads.verdict;
   if (payloads?.kind === 'seen') {
     const placed = payloads.pods.filter(({ pod }) => pod.kubeNode !== undefined);
     const part = `database of ${tessera!.name}`;
     places.push(...placed.map(({ pod }) => ({ part, pod: pod.name, kubeNode: pod.kubeNode, at: payloads.at })));
   }
-  const verdict = apart(places);
+  const verdict = onSeparateHosts(places);
   if (verdict.verdict !== 'Pass' || payloads?.kind !== 'elsewhere') return verdict;
-  const asks = `that the database ${payloads.host} runs on separate hosts`;
-  return seenAndAttested(verdict, attestation(seen, 'host.isolation', node.organization, asks));
+  const claim = `that the database ${payloads.host} runs on separate hosts`;
+  return observedAndAttested(verdict, attestation(observed, 'host.isolation', node.organization, claim));
 }
 
 /** Checks that no two components share a Kubernetes node. Pods of one component may. */
-function apart(places: readonly Place[]): Verdict {
+function onSeparateHosts(places: readonly Place[]): Verdict {
   const times = places.map(({ at }) => at);
   const evidence = places
     .map(({ part, pod, kubeNode }) => `${part} (${pod}) on ${kubeNode ?? 'no Kubernetes node'}`)
     .join(', ');
   if (places.some(({ kubeNode }) => kubeNode === undefined))
-    return pending('a pod has not been scheduled yet', LOOK_AT_POD, evidence, ...times);
+    return pending('a pod has not been scheduled yet', CHECK_POD_REMEDY, evidence, ...times);
   const byKubeNode = Map.groupBy(places, ({ kubeNode }) => kubeNode);
   if ([...byKubeNode.values()].some((here) => new Set(here.map(({ part }) => part)).size > 1)) {
     return lacking(

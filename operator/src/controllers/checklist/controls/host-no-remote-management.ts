@@ -1,5 +1,5 @@
-import { AGE, type Control, fail, firstFailure, listed, pass, read, type Verdict } from '../control.ts';
-import type { Seen } from '../observations.ts';
+import { type Control, fail, firstFailure, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { Observations } from '../observations.ts';
 import { podsOf } from '../transient.ts';
 
 /** Checks that the API server refuses a real exec request. The request targets a pod that does not exist. */
@@ -8,20 +8,20 @@ export const hostNoRemoteManagement: Control = {
   sentence: 'The management interface allows no direct remote access.',
   enforcedBy:
     "Admission policies refuse exec, attach, port-forward, proxy and debug containers in the organizations' namespaces. They also refuse nodes/proxy. A break-glass group is exempt, and its access is logged.",
-  maxAgeSeconds: AGE.look,
-  verify: { Consortium: (_, seen) => remoteManagementRefused(seen) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { Consortium: (_, observed) => remoteManagementRefused(observed) },
 };
 
-export function remoteManagementRefused(seen: Seen): Verdict {
+export function remoteManagementRefused(observed: Observations): Verdict {
   const remedy =
     'Set the Helm value admissionPolicies.enabled, and check that the ValidatingAdmissionPolicies quorum-operator-* and their bindings exist.';
-  const refusals = read(seen.cluster.remoteManagement, 'the admission of exec requests', remedy);
+  const refusals = read(observed.cluster.remoteManagement, 'the admission of exec requests', remedy);
   if (!refusals.known) return refusals.verdict;
   const { value, at } = refusals;
   const [refused, admitted] = [value.filter((one) => one.refused), value.filter((one) => !one.refused)];
   // List admitted requests first, because a long list is truncated.
   const evidence = listed([...admitted, ...refused].map(({ what, answer }) => `${what}: ${answer}`));
-  const pods = [...seen.nodes, ...seen.tesseras, ...seen.signers].flatMap(podsOf);
+  const pods = [...observed.nodes, ...observed.tesseras, ...observed.signers].flatMap(podsOf);
   const debugged = pods.flatMap(({ pod }) =>
     pod !== undefined && 'value' in pod && pod.value.ephemeral.length > 0 ? [pod.value.name] : [],
   );

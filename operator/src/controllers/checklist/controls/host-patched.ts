@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, read } from '../control.ts';
+import { type Control, fail, MAX_AGE, read } from '../control.ts';
 import { patched } from './patched.ts';
-import { LOOK_AT_POD } from './processes.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 
 /** The API server has only an image's digest and size, not its build date. */
 const AGE_OF_IMAGE = 'image age not checked (only the registry has it)';
@@ -11,16 +11,16 @@ export const hostPatched: Control = {
   sentence: 'Patches are managed, and the host runs the latest stable release.',
   enforcedBy:
     'Images are pinned by digest. The operator has a table of supported releases and known vulnerabilities. A release past its end of support needs an attestation, which expires.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    QuorumNode: (node, seen) => {
-      const pod = read(node.pod, 'the running image', LOOK_AT_POD);
+    QuorumNode: (node, observed) => {
+      const pod = read(node.pod, 'the running image', CHECK_POD_REMEDY);
       if (!pod.known) return pod.verdict;
       const geth = pod.value.containers.find(({ name }) => name === 'geth');
       if (geth?.digest === undefined) {
-        return fail('the digest of the running image is not known', LOOK_AT_POD, geth?.image ?? '', pod.at);
+        return fail('the digest of the running image is not known', CHECK_POD_REMEDY, geth?.image ?? '', pod.at);
       }
-      const verdict = patched('host.patched', node, seen);
+      const verdict = patched('host.patched', node, observed);
       return { ...verdict, evidence: [verdict.evidence, AGE_OF_IMAGE].filter(Boolean).join('; ') };
     },
   },

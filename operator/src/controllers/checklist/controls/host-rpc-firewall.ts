@@ -1,8 +1,8 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
-import { LOOK_AT_POD } from './processes.ts';
-import { isLoopback, listedConnect, refusedOutside } from './reach.ts';
+import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
+import { isLoopback, listedConnect, refusedIngress } from './reach.ts';
 
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
 const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];
@@ -12,13 +12,13 @@ export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
   sentence: 'Only previously identified systems can reach JSON-RPC.',
   enforcedBy: 'geth listens on loopback. Each node has a NetworkPolicy that allows the clients in spec.rpc.clients.',
-  maxAgeSeconds: AGE.ingressProbe,
-  restsOnPolicies: true,
+  maxAgeSeconds: MAX_AGE.ingressProbe,
+  dependsOnPolicies: true,
   verify: { QuorumNode: verify },
 };
 
-function verify(node: NodeSeen, seen: Seen): Verdict {
-  const evidence = read(node.evidence, 'the open ports of the pod', LOOK_AT_POD);
+function verify(node: NodeObservation, observed: Observations): Verdict {
+  const evidence = read(node.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { listening } = evidence.value;
   if (listening === undefined)
@@ -35,14 +35,14 @@ function verify(node: NodeSeen, seen: Seen): Verdict {
     const reason = rpc ? 'geth listens beyond loopback' : 'an undeclared port is open in the pod';
     return fail(reason, remedy, shown, evidence.at);
   }
-  const outside = refusedOutside(
+  const outside = refusedIngress(
     node.ingressProbe,
     [ports.door, ports.gethHttp, ports.gethWebSocket],
-    seen.policyBreach,
+    observed.policyBreach,
   );
   if (outside.verdict !== 'Pass') return outside;
   // The operator is a listed client and has just connected. Another node of the organization may have too.
-  const allowed = listedConnect(node, seen);
+  const allowed = listedConnect(node, observed);
   if ('verdict' in allowed) return allowed.verdict;
   const answered = ['the operator is an allowed client and can connect', allowed.shown].filter(Boolean).join('; ');
   return pass(

@@ -1,20 +1,20 @@
-import { AGE, type Control, fail, listed, pass, type Verdict } from '../control.ts';
-import type { SignerSeen } from '../observations.ts';
-import { doorsSay } from './signers.ts';
+import { type Control, fail, listed, MAX_AGE, pass, type Verdict } from '../control.ts';
+import type { SignerObservation } from '../observations.ts';
+import { readSignerStatuses } from './signers.ts';
 
 /** Counts the gateways that are ready to sign. */
 export const hsmAnyNode: Control = {
   id: 'hsm.any-node',
   sentence: 'Users are not tied to one node.',
   enforcedBy: 'Any ready signing gateway of the organization can serve a user, so one gateway can replace another.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
-function verify(signer: SignerSeen): Verdict {
-  const gateways = doorsSay(signer);
+function verify(signer: SignerObservation): Verdict {
+  const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
-  const ready = gateways.value.filter((door) => door.ready).map(({ node }) => node);
+  const ready = gateways.value.filter((gateway) => gateway.ready).map(({ node }) => node);
   const evidence = `ready gateways (${ready.length} of ${gateways.value.length}): ${listed(ready) || 'none'}`;
   const remedy =
     'Name the HsmSigner in signerRef of at least two nodes on different Kubernetes nodes, and check why any of them is not Ready.';

@@ -1,10 +1,10 @@
 import type { HsmKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { generatedInToken, isProtected, neverLeftToken } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
-import { AGE, type Control, fail, listed, notApplicable, pass, type Verdict } from '../control.ts';
-import type { Seen, SignerSeen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
-import { doorsSay } from './signers.ts';
+import { type Control, fail, listed, MAX_AGE, notApplicable, pass, type Verdict } from '../control.ts';
+import type { Observations, SignerObservation } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
+import { readSignerStatuses } from './signers.ts';
 
 /**
  * Checks the attributes of account keys. Gateways read them from the token at each login, and every 30 seconds during
@@ -16,7 +16,7 @@ export const hsmKeysInHsm: Control = {
   sentence: 'Private keys are generated and kept in the HSM.',
   enforcedBy:
     'The signer generates keys in the PKCS#11 token as sensitive and not extractable. An imported or exportable key needs an explicit setting and an attestation.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
@@ -25,16 +25,16 @@ const IMPORT_REMEDY = 'Import the key again with the same CKA_ID, as sensitive a
 
 const EXPORTABLE = 'spec.token.exportable allows wrapped exports of new account, service and sealing keys';
 
-const importsOf = ({ declared }: SignerSeen) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
+const importsOf = ({ declared }: SignerObservation) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
 
 /** Returns the spec's exceptions to the rule that keys never leave the token. */
-function allowancesOf({ declared }: SignerSeen): { exportable: boolean; replaced: boolean } {
+function allowancesOf({ declared }: SignerObservation): { exportable: boolean; replaced: boolean } {
   const { exportable = false, replacements = [] } = declared.spec.token ?? {};
   return { exportable, replaced: replacements.length > 0 };
 }
 
 /** A token cannot show what happened to copies of a key, so keys that may have copies need an attestation. */
-function verify(signer: SignerSeen, seen: Seen): Verdict {
+function verify(signer: SignerObservation, observed: Observations): Verdict {
   const restored = new Set<string>();
   const tokenVerdict = verifyToken(signer, restored);
   const imported = importsOf(signer).flatMap(({ name, retired }) => (retired ? [] : [name]));
@@ -44,19 +44,19 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
     ...(restored.size > 0 ? [`restored from a backup: ${listed([...restored])}`] : []),
   ];
   if (tokenVerdict.verdict === 'Fail' || findings.length === 0) return tokenVerdict;
-  const asks = 'that the copies outside the HSM are destroyed or secured';
-  const said = attestation(seen, hsmKeysInHsm.id, signer.organization, asks);
-  const reason = [...findings, said.reason].join('; ');
+  const claim = 'that the copies outside the HSM are destroyed or secured';
+  const attestationVerdict = attestation(observed, hsmKeysInHsm.id, signer.organization, claim);
+  const reason = [...findings, attestationVerdict.reason].join('; ');
   const rotate = imported.length > 0 ? ' Or rotate the account to a generated key (docs/hsm.md).' : '';
-  const remedy = said.remedy && { remedy: `${said.remedy}${rotate}` };
-  return seenAndAttested(tokenVerdict, { ...said, reason, ...remedy });
+  const remedy = attestationVerdict.remedy && { remedy: `${attestationVerdict.remedy}${rotate}` };
+  return observedAndAttested(tokenVerdict, { ...attestationVerdict, reason, ...remedy });
 }
 
 /** @param restored receives the names of keys whose attributes show that they came from a backup */
-function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
+function verifyToken(signer: SignerObservation, restored: Set<string>): Verdict {
   const imports = importsOf(signer);
   const { exportable, replaced } = allowancesOf(signer);
-  const gateways = doorsSay(signer);
+  const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
   const old = gateways.value.find(({ keys }) => keys === undefined);
   if (old !== undefined)
@@ -70,8 +70,8 @@ function verifyToken(signer: SignerSeen, restored: Set<string>): Verdict {
     };
   const evidence: string[] = [];
   const versatile = new Set<string>();
-  for (const { node, keys = [], ...door } of found) {
-    for (const { name, address, keyId, isRetired } of accountsOf(door)) {
+  for (const { node, keys = [], ...gateway } of found) {
+    for (const { name, address, keyId, isRetired } of accountsOf(gateway)) {
       const key = keys.find(({ id }) => sameText(id, keyId));
       const lacks = `the token no longer has key ${name}`;
       const isImported = imports.some(({ imported }) => sameText(imported!.address, address));

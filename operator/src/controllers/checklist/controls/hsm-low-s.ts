@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
 /** Checks the gateway's self-test on fresh HSM signatures. */
@@ -6,9 +6,9 @@ export const hsmLowS: Control = {
   id: 'hsm.low-s',
   sentence: 'Signatures are in the range that the chain accepts.',
   enforcedBy: 'The signer checks the low s value and the recovery ID of each signature before it sends anything.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    HsmSigner: (signer, seen) =>
-      selfTest(signer, seen, 'lowS', 'signatures of the HSM have a low s value and recover to its public key'),
+    HsmSigner: (signer, observed) =>
+      selfTest(signer, observed, 'lowS', 'signatures of the HSM have a low s value and recover to its public key'),
   },
 };

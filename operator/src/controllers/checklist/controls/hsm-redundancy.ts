@@ -1,13 +1,13 @@
-import type { ReplicationSeen, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
-import { AGE, type Control, fail, lacking, pass, type Verdict } from '../control.ts';
-import type { Seen, SignerSeen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
+import type { ReplicationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { type Control, fail, lacking, MAX_AGE, pass, type Verdict } from '../control.ts';
+import type { Observations, SignerObservation } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
 import { backedUp } from './backups.ts';
-import { doorsSay } from './signers.ts';
+import { readSignerStatuses } from './signers.ts';
 import { organizationOf } from './world.ts';
 
 /** Maximum replica lag: four WAL segments. */
-const MOST_LAG_BYTES = 64 * 1024 * 1024;
+const MAX_LAG_BYTES = 64 * 1024 * 1024;
 
 /**
  * Checks that the signer's database is replicated and backed up. The HSM needs an attestation, as does a database whose
@@ -18,17 +18,17 @@ export const hsmRedundancy: Control = {
   sentence: "The signer's data is stored redundantly.",
   enforcedBy:
     'The operator checks that the database is replicated and backed up. Replication or backup of the HSM needs an attestation.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
-function verify(signer: SignerSeen, seen: Seen): Verdict {
-  const gateways = doorsSay(signer);
+function verify(signer: SignerObservation, observed: Observations): Verdict {
+  const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
   const { provision, embedded, postgres } = signer.declared.spec.database;
   const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? placeOf(database) : [])))];
   const down = gateways.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
-  const replication = nearest(gateways.value.flatMap((door) => door.replication ?? []));
+  const replication = bestReplication(gateways.value.flatMap((gateway) => gateway.replication ?? []));
   const follows = replication !== undefined && replication.following > 0;
   const evidence = `database ${databases.join(' and ') || 'not reported'}, ${replicationShown(replication)}`;
   if (down.length > 0)
@@ -45,7 +45,7 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
       evidence,
       gateways.at,
     );
-  if (follows && (replication.lagBytes ?? 0) > MOST_LAG_BYTES)
+  if (follows && (replication.lagBytes ?? 0) > MAX_LAG_BYTES)
     return fail(
       'the replica of its database is behind',
       'Check the replica in pg_stat_replication.',
@@ -61,16 +61,16 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
       gateways.at,
     );
   }
-  const organization = organizationOf(seen, signer.organization);
+  const organization = organizationOf(observed, signer.organization);
   const backup = organization === undefined ? undefined : backedUp(organization, 'SignerDatabase');
   if (backup === undefined || backup.verdict === 'Fail')
     return (
       backup ?? fail('its organization is not in the Consortium', 'Add it to spec.organizations of the Consortium.')
     );
-  const asks = `that ${follows ? 'the HSM is' : 'database and HSM are'} replicated or backed up by other means`;
-  const hsm = attestation(seen, 'hsm.redundancy', signer.organization, asks);
+  const claim = `that ${follows ? 'the HSM is' : 'database and HSM are'} replicated or backed up by other means`;
+  const hsm = attestation(observed, 'hsm.redundancy', signer.organization, claim);
   if (hsm.verdict === 'Fail') return { ...hsm, evidence: hsm.evidence || evidence, observedAt: gateways.at };
-  if (!follows) return seenAndAttested(pass('', `${evidence}; ${backup.evidence}`, gateways.at), hsm);
+  if (!follows) return observedAndAttested(pass('', `${evidence}; ${backup.evidence}`, gateways.at), hsm);
   return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, gateways.at);
 }
 
@@ -80,13 +80,13 @@ function placeOf(database: NonNullable<SignerStatus['database']>): string {
 }
 
 /** Picks the gateway report with the most replicas and the least lag. All gateways query the same server. */
-function nearest(seen: readonly ReplicationSeen[]): ReplicationSeen | undefined {
-  return [...seen].sort((a, b) => b.following - a.following || (a.lagBytes ?? 0) - (b.lagBytes ?? 0))[0];
+function bestReplication(observed: readonly ReplicationObservation[]): ReplicationObservation | undefined {
+  return [...observed].sort((a, b) => b.following - a.following || (a.lagBytes ?? 0) - (b.lagBytes ?? 0))[0];
 }
 
-function replicationShown(seen: ReplicationSeen | undefined): string {
-  if (seen === undefined) return 'replication status unknown';
-  const { connected, following, lagBytes } = seen;
+function replicationShown(observed: ReplicationObservation | undefined): string {
+  if (observed === undefined) return 'replication status unknown';
+  const { connected, following, lagBytes } = observed;
   if (following > 0) return `streaming replicas: ${following}, smallest lag: ${lagBytes ?? 0} bytes`;
   return connected > 0
     ? `connected replicas: ${connected}, lag unknown (grant pg_monitor to the database user)`

@@ -1,7 +1,7 @@
 import { finalSerial } from '@quorum-operator/common/contracts/token-file.ts';
-import { AGE, type Control, fail, pass, type Verdict } from '../control.ts';
-import type { SignerSeen } from '../observations.ts';
-import { doorsSay, tokensOf } from './signers.ts';
+import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
+import type { SignerObservation } from '../observations.ts';
+import { readSignerStatuses, tokensOf } from './signers.ts';
 import { readAll } from './world.ts';
 
 /** Compares the token that each gateway found with the declared label and serial. */
@@ -9,30 +9,30 @@ export const hsmTokenLookup: Control = {
   id: 'hsm.token-lookup',
   sentence: "The HSM slot is found by the token's label and serial number.",
   enforcedBy: 'The gateway matches both values. A token with a different serial number is an error.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
-function verify(signer: SignerSeen): Verdict {
-  const gateways = doorsSay(signer);
+function verify(signer: SignerObservation): Verdict {
+  const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
-  const looked = readAll(signer.gateways, ({ evidence }) => evidence, 'the tokens of the gateways');
-  if (!looked.known) return looked.verdict;
-  const told = new Map(signer.gateways.map((door) => [door.name, tokensOf(door).token]));
+  const readings = readAll(signer.gateways, ({ evidence }) => evidence, 'the tokens of the gateways');
+  if (!readings.known) return readings.verdict;
+  const tokenByGateway = new Map(signer.gateways.map((gateway) => [gateway.name, tokensOf(gateway).token]));
   const evidence = gateways.value
     .map(({ node, hsmReady }) => {
-      const token = told.get(node);
+      const token = tokenByGateway.get(node);
       return `${node} ${hsmReady ? 'found' : 'did not find'} ${token === undefined ? 'its token' : `token ${token.label} (serial ${token.serial})`}`;
     })
     .join(', ');
-  const at = [gateways.at, looked.at];
+  const at = [gateways.at, readings.at];
   const remedy = 'Compare spec.token of the HsmSigner with the tokens in the HSM.';
   const without = gateways.value.filter(({ hsmReady }) => !hsmReady);
   if (without.length === gateways.value.length) return fail('no gateway finds the token', remedy, evidence, ...at);
   if (without.length > 0) return fail('a gateway does not find the token', remedy, evidence, ...at);
-  const tokens = [...told.values()].flatMap((token) => token ?? []);
+  const tokens = [...tokenByGateway.values()].flatMap((token) => token ?? []);
   const [first] = tokens;
-  if (first === undefined || tokens.length < told.size)
+  if (first === undefined || tokens.length < tokenByGateway.size)
     return fail('a gateway does not report its token', 'Update the sidecar.', evidence, ...at);
   if (tokens.some(({ serial }) => serial === ''))
     return fail(

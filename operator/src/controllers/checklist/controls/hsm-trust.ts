@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, listed, pass, pending, type Verdict } from '../control.ts';
-import type { DoorSeen, SignerSeen } from '../observations.ts';
-import { doorOf, hasAnswer, noAnswer, shownCall } from './client-authorization.ts';
+import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { GatewayObservation, SignerObservation } from '../observations.ts';
+import { hasAnswer, noAnswer, readGatewayEvidence, shownCall } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
 /**
@@ -12,21 +12,21 @@ export const hsmTrust: Control = {
   sentence: "Only the organization's users can use its account.",
   enforcedBy:
     "The gateway accepts only JWTs from the organization's issuers, with the expected audience or client ID. It applies policies and writes an audit entry for each signature. The service PIN cannot sign for accounts.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
-function verify({ gateways }: SignerSeen): Verdict {
+function verify({ gateways }: SignerObservation): Verdict {
   if (gateways.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
-  return verdictOfAll(gateways, (door) => {
-    const refuses = refusesStranger(door);
-    return refuses.verdict === 'Fail' && !refuses.pending ? refuses : (serviceLoginProblem(door) ?? refuses);
+  return verdictOfAll(gateways, (gateway) => {
+    const refuses = refusesForeignToken(gateway);
+    return refuses.verdict === 'Fail' && !refuses.pending ? refuses : (serviceLoginProblem(gateway) ?? refuses);
   });
 }
 
 /** Every signing pod mounts the service PIN. An older gateway does not test what that PIN can sign. */
-function serviceLoginProblem({ status }: DoorSeen): Verdict | undefined {
+function serviceLoginProblem({ status }: GatewayObservation): Verdict | undefined {
   if (status === undefined || !('value' in status)) return undefined;
   const separation = status.value.signer?.separation;
   if (separation === undefined || separation.state === 'separate') return undefined;
@@ -42,16 +42,16 @@ function serviceLoginProblem({ status }: DoorSeen): Verdict | undefined {
   );
 }
 
-function refusesStranger(seen: DoorSeen): Verdict {
-  const door = doorOf(seen);
-  if (!door.known) return door.verdict;
-  const { foreignToken } = door.value;
+function refusesForeignToken(observed: GatewayObservation): Verdict {
+  const gateway = readGatewayEvidence(observed);
+  if (!gateway.known) return gateway.verdict;
+  const { foreignToken } = gateway.value;
   if (foreignToken === undefined)
-    return fail('no gateway has been tested with a foreign token', 'Update the sidecar.', '', door.at);
+    return fail('no gateway has been tested with a foreign token', 'Update the sidecar.', '', gateway.at);
   const evidence = shownCall(foreignToken);
-  if (!hasAnswer(foreignToken)) return noAnswer(evidence, door.at);
+  if (!hasAnswer(foreignToken)) return noAnswer(evidence, gateway.at);
   const remedy = 'Check spec.issuers and the configuration of the gateway.';
   if (foreignToken.status !== 401)
-    return fail('a gateway accepts a token of an unknown issuer', remedy, evidence, door.at);
-  return pass('tokens of other issuers are refused', evidence, door.at);
+    return fail('a gateway accepts a token of an unknown issuer', remedy, evidence, gateway.at);
+  return pass('tokens of other issuers are refused', evidence, gateway.at);
 }

@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
 /**
@@ -9,9 +9,9 @@ export const hsmUserSecrets: Control = {
   sentence: "A key derived from the user's password (PBKDF2) decrypts the PIN, token ID and serial number.",
   enforcedBy:
     'The signer uses one salt per user, authenticated encryption, and an iteration count that follows current guidance.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    HsmSigner: (signer, seen) =>
-      selfTest(signer, seen, 'userSecrets', 'a wrong password is refused without a call to the HSM'),
+    HsmSigner: (signer, observed) =>
+      selfTest(signer, observed, 'userSecrets', 'a wrong password is refused without a call to the HSM'),
   },
 };

@@ -1,12 +1,12 @@
 import { fail, lacking, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
-import type { DoorSeen, MetricsSeen, OrganizationSeen, Seen } from '../observations.ts';
+import type { GatewayObservation, MetricsObservation, Observations, OrganizationObservation } from '../observations.ts';
 import { isRestarting } from '../transient.ts';
 import { nodesOfOrganization } from './world.ts';
 
 const REMEDY =
   'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check the metrics quorum_ledger_*.';
 /** Maximum lag of the ledger observer, in blocks. */
-const MOST_LAG = 50;
+const MAX_LAG = 50;
 
 interface Query {
   /** Name of the query in docs/logging.md. */
@@ -17,19 +17,23 @@ interface Query {
 }
 
 /** Checks that the metrics of the organization's gateways contain a result for a ledger observer query. */
-export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { query, series, at }: Query): Verdict {
+export function verifyLedgerQuery(
+  organization: OrganizationObservation,
+  observed: Observations,
+  { query, series, at }: Query,
+): Verdict {
   if (!organization.declared.hosted)
     return notApplicable('the organization runs in another cluster, where it observes the ledger');
-  const nodes = nodesOfOrganization(seen, organization.name);
+  const nodes = nodesOfOrganization(observed, organization.name);
   if (nodes.length === 0) return notApplicable('the organization has no node in this cluster');
-  const scraped = [...nodes, ...ownPods(seen, organization.name)].flatMap(scrapeOf);
+  const scraped = [...nodes, ...ownPods(observed, organization.name)].flatMap(scrapeOf);
   if (scraped.length === 0) return fail('no gateway of the organization could be scraped', REMEDY);
   const oldest = new Date(Math.min(...scraped.map((one) => one.at.getTime())));
   const observers = scraped.filter(({ metrics }) => metrics.get('quorum_ledger_leader') === 1);
   if (at === 'observer') {
     if (observers.length === 0) {
       const names = listed(nodes.map(({ name }) => name));
-      if (!seen.signers.some((signer) => signer.organization === organization.name))
+      if (!observed.signers.some((signer) => signer.organization === organization.name))
         return lacking(
           'signers',
           'the organization has no HsmSigner, so no gateway observes the ledger',
@@ -37,12 +41,12 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
           names,
           oldest,
         );
-      const told = isHandedOver(seen, organization.name) ? pending : fail;
-      return told('no gateway of the organization observes the ledger', REMEDY, names, oldest);
+      const toVerdict = isHandedOver(observed, organization.name) ? pending : fail;
+      return toVerdict('no gateway of the organization observes the ledger', REMEDY, names, oldest);
     }
     const { node, metrics } = observers[0]!;
     const lag = metrics.get('quorum_ledger_lag_blocks');
-    const refused = answer(metrics, 'quorum_ledger_refused_total').filter((text) => !text.endsWith(' 0'));
+    const refused = formatSeries(metrics, 'quorum_ledger_refused_total').filter((text) => !text.endsWith(' 0'));
     if (metrics.get('quorum_ledger_block') === undefined && refused.length > 0) {
       return fail(
         'the ledger observer rejects the blocks of its node',
@@ -55,13 +59,15 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
     if (lag === undefined || metrics.get('quorum_ledger_block') === undefined) {
       return pending('the ledger observer has read no block yet', REMEDY, node.name, oldest);
     }
-    if (lag > MOST_LAG) {
+    if (lag > MAX_LAG) {
       return fail('the ledger observer is behind', REMEDY, `${node.name}: ${lag} blocks behind`, oldest);
     }
   }
-  const asked = at === 'observer' ? observers : scraped;
-  const answers = asked.flatMap(({ node, metrics }) => answer(metrics, series).map((text) => `${node.name} ${text}`));
-  if (answers.length === 0 && query === 'accounts' && asked.every(({ metrics }) => nothingSent(metrics))) {
+  const queried = at === 'observer' ? observers : scraped;
+  const answers = queried.flatMap(({ node, metrics }) =>
+    formatSeries(metrics, series).map((text) => `${node.name} ${text}`),
+  );
+  if (answers.length === 0 && query === 'accounts' && queried.every(({ metrics }) => nothingSent(metrics))) {
     // A gateway's metrics count only from its own start. Queries over the whole ledger use the database.
     return pass(
       `the ${query} query returns a result`,
@@ -74,7 +80,7 @@ export function ledgerAnswers(organization: OrganizationSeen, seen: Seen, { quer
 }
 
 /** Whether a signing gateway is restarting. If it was the observer, a gateway takes over within seconds. */
-function isHandedOver({ signers }: Seen, organization: string): boolean {
+function isHandedOver({ signers }: Observations, organization: string): boolean {
   return signers.some((signer) => signer.organization === organization && (isRestarting(signer) || signer.restarting));
 }
 
@@ -82,25 +88,27 @@ function isHandedOver({ signers }: Seen, organization: string): boolean {
  * Returns the gateways of signers with placement Deployment. These observe the ledger, because the node pods then have
  * no database.
  */
-function ownPods({ signers }: Seen, organization: string): readonly DoorSeen[] {
+function ownPods({ signers }: Observations, organization: string): readonly GatewayObservation[] {
   return signers
     .filter((signer) => signer.organization === organization && signer.declared.spec.placement === 'Deployment')
     .flatMap(({ gateways }) => gateways);
 }
 
-export function scrapeOf(node: DoorSeen): { node: DoorSeen; metrics: MetricsSeen; at: Date }[] {
+export function scrapeOf(
+  node: GatewayObservation,
+): { node: GatewayObservation; metrics: MetricsObservation; at: Date }[] {
   const { metrics } = node;
   return metrics !== undefined && 'value' in metrics ? [{ node, metrics: metrics.value, at: metrics.at }] : [];
 }
 
 /** Whether the transaction counters exist and are all zero. */
-function nothingSent(metrics: MetricsSeen): boolean {
+function nothingSent(metrics: MetricsObservation): boolean {
   const counts = [...metrics].filter(([series]) => series.startsWith('quorum_ledger_transactions_total'));
   return counts.length > 0 && counts.every(([, count]) => count === 0);
 }
 
 /** Formats each series of a metric with its value. */
-export function answer(metrics: MetricsSeen, name: string): string[] {
+export function formatSeries(metrics: MetricsObservation, name: string): string[] {
   return [...metrics].flatMap(([series, value]) =>
     series === name || series.startsWith(`${name}{`) ? [`${series.slice(0, 120)} ${value}`] : [],
   );

@@ -2,7 +2,7 @@ import type { HandshakeEvidence, ListenerEvidence } from '@quorum-operator/commo
 import { fail, pass, type Verdict } from '../control.ts';
 
 /** Minimum remaining validity of a certificate. Renewal happens much earlier. */
-const LEAST_DAYS = 3;
+const MIN_VALID_DAYS = 3;
 
 /** Sidecars report the gateway's listener as `door`. */
 const portName = (listener: string) => `the ${listener === 'door' ? 'gateway' : listener} port`;
@@ -20,8 +20,8 @@ export function wrongWithListener(listener: ListenerEvidence, now: Date): string
   if (handshake === undefined) return `${name} does not complete a TLS handshake`;
   if (!/^TLSv1\.[23]$/.test(handshake.protocol)) return `${name} uses ${handshake.protocol}`;
   if (!handshake.trusted) return `the certificate of ${name} is not from the CA of the organization`;
-  if ((Date.parse(handshake.notAfter) - now.getTime()) / 86_400_000 < LEAST_DAYS)
-    return `the certificate of ${name} expires within ${LEAST_DAYS} days`;
+  if ((Date.parse(handshake.notAfter) - now.getTime()) / 86_400_000 < MIN_VALID_DAYS)
+    return `the certificate of ${name} expires within ${MIN_VALID_DAYS} days`;
   return undefined;
 }
 
@@ -62,7 +62,7 @@ function shown({ name, port, foreign, withoutCertificate, withCertificate, plain
 
 function handshake(evidence: HandshakeEvidence): string {
   const server = evidence.outcome === 'accepted' ? evidence : evidence.outcome === 'refused' && evidence.server;
-  const told = server ? `${server.protocol}, server valid to ${server.notAfter.slice(0, 10)}` : '';
-  if (evidence.outcome === 'accepted') return `accepted (${told})`;
-  return `${evidence.outcome} (${[evidence.error, told].filter(Boolean).join('; ')})`;
+  const details = server ? `${server.protocol}, server valid to ${server.notAfter.slice(0, 10)}` : '';
+  if (evidence.outcome === 'accepted') return `accepted (${details})`;
+  return `${evidence.outcome} (${[evidence.error, details].filter(Boolean).join('; ')})`;
 }

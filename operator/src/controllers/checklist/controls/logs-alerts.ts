@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } from '../control.ts';
-import type { Seen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
+import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { Observations } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
 
 /** Required consensus alerts. */
 const NEEDED = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValidatorSetDiffers'] as const;
@@ -13,13 +13,13 @@ export const logsAlerts: Control = {
   id: 'logs.alerts',
   sentence: 'Consensus anomalies raise alerts.',
   enforcedBy: 'The chart has Prometheus alert rules, which are covered by unit tests.',
-  maxAgeSeconds: AGE.look,
-  verify: { Consortium: (_, seen) => verify(seen) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { Consortium: (_, observed) => verify(observed) },
 };
 
-function verify(seen: Seen): Verdict {
+function verify(observed: Observations): Verdict {
   const remedy = 'Install the Prometheus operator, and set the Helm value monitoring.rules.enabled.';
-  const alerts = read(seen.cluster.alerts, 'the alert rules', remedy);
+  const alerts = read(observed.cluster.alerts, 'the alert rules', remedy);
   if (!alerts.known) return alerts.verdict;
   if (alerts.value === undefined)
     return lacking('platform', 'the alert rules of the operator are not installed', remedy, '', alerts.at);
@@ -28,5 +28,8 @@ function verify(seen: Seen): Verdict {
   const evidence = `alert rules (${known.length}): ${listed(known, 12)}`;
   if (missing.length > 0) return fail(`the cluster has no rule for ${missing.join(', ')}`, remedy, evidence, alerts.at);
   const there = pass('the consensus alert rules are installed', evidence, alerts.at);
-  return seenAndAttested(there, attestation(seen, 'logs.alerts', '', 'that Prometheus evaluates the alert rules'));
+  return observedAndAttested(
+    there,
+    attestation(observed, 'logs.alerts', '', 'that Prometheus evaluates the alert rules'),
+  );
 }

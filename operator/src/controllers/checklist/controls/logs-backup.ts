@@ -1,7 +1,7 @@
-import { AGE, type Control, fail, listed, pass, pending, type Verdict } from '../control.ts';
-import type { Seen, SignerSeen } from '../observations.ts';
+import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { Observations, SignerObservation } from '../observations.ts';
 import { backedUp } from './backups.ts';
-import { doorsCount } from './signers.ts';
+import { readGatewayMetrics } from './signers.ts';
 import { organizationOf } from './world.ts';
 
 /** Checks the gateways' verification of the audit log, and the log's backup. */
@@ -9,16 +9,16 @@ export const logsBackup: Control = {
   id: 'logs.backup',
   sentence: 'Logs are backed up and verified.',
   enforcedBy: 'The audit log is hash-chained, has signed checkpoints, and is exported on a schedule.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { HsmSigner: verify },
 };
 
 const FAULTS = 'quorum_signer_audit_faults';
 /** Absent until a gateway has verified the whole log. A restarted gateway reports no faults until then. */
-const WHOLE = 'quorum_signer_audit_verified_timestamp_seconds';
+const VERIFIED_AT = 'quorum_signer_audit_verified_timestamp_seconds';
 
-function verify(signer: SignerSeen, seen: Seen): Verdict {
-  const gateways = doorsCount(signer);
+function verify(signer: SignerObservation, observed: Observations): Verdict {
+  const gateways = readGatewayMetrics(signer);
   if (!gateways.known) return gateways.verdict;
   const { at, value } = gateways;
   const remedy =
@@ -37,14 +37,14 @@ function verify(signer: SignerSeen, seen: Seen): Verdict {
       '',
       at,
     );
-  if (value.every(({ value: metrics }) => !metrics.has(WHOLE)))
+  if (value.every(({ value: metrics }) => !metrics.has(VERIFIED_AT)))
     return pending(
       'no gateway has verified the whole audit log yet',
       'Wait for the verification to finish. See docs/audit.md for its duration.',
       evidence,
       at,
     );
-  const organization = organizationOf(seen, signer.organization);
+  const organization = organizationOf(observed, signer.organization);
   const backup =
     organization === undefined ? fail('the organization is not known', remedy) : backedUp(organization, 'AuditLog');
   if (backup.verdict !== 'Pass') return { ...backup, evidence: `${evidence}; ${backup.evidence}` };

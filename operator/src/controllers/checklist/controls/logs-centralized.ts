@@ -1,9 +1,9 @@
-import { AGE, type Control, type Verdict } from '../control.ts';
-import type { Seen } from '../observations.ts';
+import { type Control, MAX_AGE, type Verdict } from '../control.ts';
+import type { Observations } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
 import { everyPod } from './processes.ts';
-import { watchedMachine } from './sensors.ts';
+import { verifyHostAgent } from './sensors.ts';
 
 const collector = {
   what: 'log collector',
@@ -20,13 +20,13 @@ export const logsCentralized: Control = {
   sentence: 'All activity is logged centrally.',
   enforcedBy:
     "Every container writes structured JSON to standard output. The cluster's log collector ships it, using the configuration from the chart.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { QuorumNode: collected, HsmSigner: collected },
 };
 
-export function collected(subject: WithPods, seen: Seen): Verdict | undefined {
-  const ready = everyPod(subject, (pod) => watchedMachine(pod, seen.cluster.collectors, collector));
+export function collected(subject: WithPods, observed: Observations): Verdict | undefined {
+  const ready = everyPod(subject, (pod) => verifyHostAgent(pod, observed.cluster.collectors, collector));
   if (ready?.verdict !== 'Pass') return ready;
-  const asks = 'that the logs of every program arrive in the log store';
-  return seenAndAttested(ready, attestation(seen, 'logs.centralized', subject.organization, asks));
+  const claim = 'that the logs of every program arrive in the log store';
+  return observedAndAttested(ready, attestation(observed, 'logs.centralized', subject.organization, claim));
 }

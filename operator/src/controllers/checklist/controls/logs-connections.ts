@@ -1,13 +1,13 @@
-import { AGE, type Control } from '../control.ts';
-import { ledgerAnswers } from './ledger.ts';
+import { type Control, MAX_AGE } from '../control.ts';
+import { verifyLedgerQuery } from './ledger.ts';
 
 export const logsConnections: Control = {
   id: 'logs.connections',
   sentence: 'Logs can be queried for connections to nodes and their metadata.',
   enforcedBy: "The ledger observer in the organization's gateways answers this query.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    Organization: (organization, seen) =>
-      ledgerAnswers(organization, seen, { query: 'connections', series: 'quorum_node_peers', at: 'gateways' }),
+    Organization: (organization, observed) =>
+      verifyLedgerQuery(organization, observed, { query: 'connections', series: 'quorum_node_peers', at: 'gateways' }),
   },
 };

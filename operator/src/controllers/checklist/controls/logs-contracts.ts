@@ -1,14 +1,14 @@
-import { AGE, type Control } from '../control.ts';
-import { ledgerAnswers } from './ledger.ts';
+import { type Control, MAX_AGE } from '../control.ts';
+import { verifyLedgerQuery } from './ledger.ts';
 
 export const logsContracts: Control = {
   id: 'logs.contracts',
   sentence: 'Logs can be queried for the number of public contracts.',
   enforcedBy: "The ledger observer in the organization's gateways answers this query.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    Organization: (organization, seen) =>
-      ledgerAnswers(organization, seen, {
+    Organization: (organization, observed) =>
+      verifyLedgerQuery(organization, observed, {
         query: 'contracts',
         series: 'quorum_ledger_contracts_total',
         at: 'observer',

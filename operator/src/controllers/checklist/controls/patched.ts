@@ -1,18 +1,18 @@
 import { fail, lacking, listed, read, type Verdict } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
 import { findRelease, isCurrent, isStandIn } from '../patched.ts';
 import { attestation } from './attestations.ts';
-import { LOOK_AT_POD } from './processes.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 
 /**
  * Compares geth's reported version with the release table. A release past its end of support needs an attestation,
  * which expires.
  */
-export function patched(control: string, node: NodeSeen, seen: Seen): Verdict {
-  const status = read(node.status, 'the version of geth', LOOK_AT_POD);
+export function patched(control: string, node: NodeObservation, observed: Observations): Verdict {
+  const status = read(node.status, 'the version of geth', CHECK_POD_REMEDY);
   if (!status.known) return status.verdict;
   const version = status.value.clientVersion;
-  if (version === undefined) return fail('geth does not report its version', LOOK_AT_POD, '', status.at);
+  if (version === undefined) return fail('geth does not report its version', CHECK_POD_REMEDY, '', status.at);
   if (isStandIn(version)) {
     const remedy = 'Set spec.image of the QuorumNode to a GoQuorum image.';
     return lacking('client', 'a stand-in runs instead of GoQuorum', remedy, version, status.at);
@@ -36,11 +36,11 @@ export function patched(control: string, node: NodeSeen, seen: Seen): Verdict {
       status.at,
     );
   }
-  if (Date.parse(release.supportedUntil ?? '') > seen.now.getTime()) {
+  if (Date.parse(release.supportedUntil ?? '') > observed.now.getTime()) {
     return { verdict: 'Pass', reason: 'the node runs the newest supported release', evidence, observedAt: status.at };
   }
   const verdict = attestation(
-    seen,
+    observed,
     control,
     node.organization,
     'that the unsupported release was reviewed for the known vulnerabilities',

@@ -1,60 +1,60 @@
 import type { Evidence, ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen, ReplicaSeen } from '../observations.ts';
+import type { NodeObservation, ReplicaObservation } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 
 /** Remedy for a pod that cannot be observed. */
-export const LOOK_AT_POD =
+export const CHECK_POD_REMEDY =
   'Check with kubectl describe pod that the pod runs, and that its sidecar answers the operator on port 9443.';
 
 /** Checks every pod of an object. Returns undefined for a signer whose gateways run in node pods. */
-export function everyPod(subject: WithPods, look: (pod: ReplicaSeen) => Verdict): Verdict | undefined {
+export function everyPod(subject: WithPods, check: (pod: ReplicaObservation) => Verdict): Verdict | undefined {
   if (subject.kind === 'HsmSigner' && subject.declared.spec.placement !== 'Deployment') return undefined;
-  return subject.kind === 'QuorumNode' ? look(subject) : verdictOfAll(podsOf(subject), look);
+  return subject.kind === 'QuorumNode' ? check(subject) : verdictOfAll(podsOf(subject), check);
 }
 
 /**
  * Combines the verdicts of several pods. The evidence names all pods, or only the failing ones. An observed failure
  * takes precedence over a pending one.
  */
-export function verdictOfAll<P extends Pick<ReplicaSeen, 'name'>>(
+export function verdictOfAll<P extends Pick<ReplicaObservation, 'name'>>(
   pods: readonly P[],
-  look: (pod: P) => Verdict,
+  check: (pod: P) => Verdict,
 ): Verdict {
-  const looks = pods.map((pod) => ({ name: pod.name, verdict: look(pod) }));
-  const [first] = looks;
-  if (first === undefined) return fail('it has no pod', LOOK_AT_POD);
-  const failing = looks.filter(({ verdict }) => verdict.verdict === 'Fail');
-  const seen = failing.filter(({ verdict }) => !verdict.pending);
+  const results = pods.map((pod) => ({ name: pod.name, verdict: check(pod) }));
+  const [first] = results;
+  if (first === undefined) return fail('it has no pod', CHECK_POD_REMEDY);
+  const failing = results.filter(({ verdict }) => verdict.verdict === 'Fail');
+  const observed = failing.filter(({ verdict }) => !verdict.pending);
   // A failure that Development relaxes must not hide another failure.
-  const worst = seen.find(({ verdict }) => verdict.lacks === undefined) ?? seen[0] ?? failing[0];
-  const of = worst ? failing.filter(({ verdict }) => verdict.reason === worst.verdict.reason) : looks;
+  const worst = observed.find(({ verdict }) => verdict.lacks === undefined) ?? observed[0] ?? failing[0];
+  const of = worst ? failing.filter(({ verdict }) => verdict.reason === worst.verdict.reason) : results;
   const evidence = of.map(({ name, verdict }) => [name, verdict.evidence].filter(Boolean).join(': ')).join('; ');
   if (worst !== undefined) return { ...worst.verdict, evidence };
-  const other = looks.find(({ verdict }) => verdict.verdict !== 'Pass');
+  const other = results.find(({ verdict }) => verdict.verdict !== 'Pass');
   if (other !== undefined) return other.verdict;
-  return pass(first.verdict.reason, evidence, ...looks.flatMap(({ verdict }) => verdict.observedAt ?? []));
+  return pass(first.verdict.reason, evidence, ...results.flatMap(({ verdict }) => verdict.observedAt ?? []));
 }
 
 /** Applies one check to every process of a pod. */
 export function everyProcess(
-  subject: Pick<ReplicaSeen, 'evidence'>,
+  subject: Pick<ReplicaObservation, 'evidence'>,
   wrongWith: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
-  told: { readonly reason: string; readonly remedy: string; readonly shown: (process: ProcessEvidence) => string },
+  texts: { readonly reason: string; readonly remedy: string; readonly shown: (process: ProcessEvidence) => string },
 ): Verdict {
-  const seen = read(subject.evidence, 'the processes in the pod', LOOK_AT_POD);
-  if (!seen.known) return seen.verdict;
-  const { processes, missing } = seen.value;
+  const observed = read(subject.evidence, 'the processes in the pod', CHECK_POD_REMEDY);
+  if (!observed.known) return observed.verdict;
+  const { processes, missing } = observed.value;
   if (missing.length > 0 || processes.length === 0) {
-    return fail(`no process of container ${listed(missing)} was found`, LOOK_AT_POD, '', seen.at);
+    return fail(`no process of container ${listed(missing)} was found`, CHECK_POD_REMEDY, '', observed.at);
   }
   const wrong = processes.flatMap((process) => {
-    const what = wrongWith(process, seen.value);
+    const what = wrongWith(process, observed.value);
     return what === undefined ? [] : [`${process.container}: ${what}`];
   });
-  const evidence = listed(processes.map((process) => `${process.container} ${told.shown(process)}`));
-  if (wrong.length > 0) return fail(listed([...new Set(wrong)]), told.remedy, evidence, seen.at);
-  return pass(told.reason, evidence, seen.at);
+  const evidence = listed(processes.map((process) => `${process.container} ${texts.shown(process)}`));
+  if (wrong.length > 0) return fail(listed([...new Set(wrong)]), texts.remedy, evidence, observed.at);
+  return pass(texts.reason, evidence, observed.at);
 }
 
 const NO_CAPABILITIES = /^0*$/;
@@ -88,15 +88,15 @@ export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): stri
 }
 
 /** Reads the command line of the running geth. */
-export function gethArguments(node: NodeSeen) {
-  const seen = read(node.evidence, 'the arguments of geth', LOOK_AT_POD);
-  if (!seen.known) return seen;
-  const geth = seen.value.processes.find(({ container }) => container === 'geth');
+export function gethArguments(node: NodeObservation) {
+  const observed = read(node.evidence, 'the arguments of geth', CHECK_POD_REMEDY);
+  if (!observed.known) return observed;
+  const geth = observed.value.processes.find(({ container }) => container === 'geth');
   if (geth === undefined) {
-    const verdict = fail('no process of container geth was found', LOOK_AT_POD, '', seen.at);
+    const verdict = fail('no process of container geth was found', CHECK_POD_REMEDY, '', observed.at);
     return { known: false as const, verdict };
   }
-  return { known: true as const, at: seen.at, value: geth.command };
+  return { known: true as const, at: observed.at, value: geth.command };
 }
 
 /** Whether a flag is present, as `--flag` or `--flag=value`. */

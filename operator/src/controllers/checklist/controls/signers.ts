@@ -1,21 +1,25 @@
-import type { DoorEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { GatewayEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { fail, listed, type Verdict } from '../control.ts';
-import type { DoorSeen, MetricsSeen, SignerSeen } from '../observations.ts';
+import type { GatewayObservation, MetricsObservation, SignerObservation } from '../observations.ts';
 import { readAll } from './world.ts';
 
-type Doors =
+type Gateways =
   | { readonly known: true; readonly at: Date; readonly value: readonly (SignerStatus & { readonly node: string })[] }
   | { readonly known: false; readonly verdict: Verdict };
 
 /** Reads the signer status of each of a signer's gateways. */
-export function doorsSay(signer: SignerSeen): Doors {
+export function readSignerStatuses(signer: SignerObservation): Gateways {
   const remedy = 'Name the HsmSigner in signerRef of QuorumNodes, and check their condition Ready.';
   if (signer.gateways.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
   const status = readAll(signer.gateways, (node) => node.status, 'the status of the gateways');
   if (!status.known) return status;
-  const value = status.value.flatMap(({ of, value: { signer: told } }) => (told ? [{ ...told, node: of.name }] : []));
-  const silent = status.value.filter(({ value: { signer: told } }) => told === undefined).map(({ of }) => of.name);
+  const value = status.value.flatMap(({ of, value: { signer: reported } }) =>
+    reported ? [{ ...reported, node: of.name }] : [],
+  );
+  const silent = status.value
+    .filter(({ value: { signer: reported } }) => reported === undefined)
+    .map(({ of }) => of.name);
   if (value.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy, '', status.at) };
   if (silent.length > 0)
     return {
@@ -26,16 +30,20 @@ export function doorsSay(signer: SignerSeen): Doors {
 }
 
 /** Reads the metrics of all of a signer's gateways. Fails if any gateway could not be scraped. */
-export function doorsCount({ gateways }: SignerSeen) {
+export function readGatewayMetrics({ gateways }: SignerObservation) {
   const remedy = 'Check condition Ready of its nodes, and whether their gateways answer on port 9443.';
   if (gateways.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
-  return readAll<DoorSeen, MetricsSeen>(gateways, ({ metrics }) => metrics, 'the metrics of the gateways');
+  return readAll<GatewayObservation, MetricsObservation>(
+    gateways,
+    ({ metrics }) => metrics,
+    'the metrics of the gateways',
+  );
 }
 
 /**
  * Returns the tokens that a running gateway uses, or none if it was not observed. Older sidecars do not report all
  * tokens.
  */
-export function tokensOf({ evidence }: DoorSeen): Pick<DoorEvidence, 'token' | 'serviceToken'> {
+export function tokensOf({ evidence }: GatewayObservation): Pick<GatewayEvidence, 'token' | 'serviceToken'> {
   return (evidence !== undefined && 'value' in evidence ? evidence.value.door : undefined) ?? {};
 }

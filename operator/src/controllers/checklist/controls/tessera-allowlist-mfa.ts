@@ -1,6 +1,6 @@
-import { AGE, type Control, type Verdict } from '../control.ts';
-import type { Seen, TesseraSeen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
+import { type Control, MAX_AGE, type Verdict } from '../control.ts';
+import type { Observations, TesseraObservation } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
 import { tesseraVaultIsolated } from './tessera-vault-isolated.ts';
 
 /** Probes whether the vault is reachable. Its administrators' access needs an attestation. */
@@ -8,14 +8,14 @@ export const tesseraAllowlistMfa: Control = {
   id: 'tessera.allowlist-mfa',
   sentence: 'Access to the secret storage requires an allowed address and multi-factor authentication.',
   enforcedBy: 'A policy restricts the source address ranges. Multi-factor authentication needs an attestation.',
-  maxAgeSeconds: AGE.ingressProbe,
-  restsOnPolicies: true,
+  maxAgeSeconds: MAX_AGE.ingressProbe,
+  dependsOnPolicies: true,
   verify: { TesseraNode: verify },
 };
 
-function verify(tessera: TesseraSeen, seen: Seen): Verdict {
-  const isolated = tesseraVaultIsolated.verify.TesseraNode!(tessera, seen)!;
+function verify(tessera: TesseraObservation, observed: Observations): Verdict {
+  const isolated = tesseraVaultIsolated.verify.TesseraNode!(tessera, observed)!;
   if (isolated.verdict === 'Fail') return isolated;
-  const asks = 'that administrators of the secret storage use MFA, from allowed addresses';
-  return seenAndAttested(isolated, attestation(seen, 'tessera.allowlist-mfa', tessera.organization, asks));
+  const claim = 'that administrators of the secret storage use MFA, from allowed addresses';
+  return observedAndAttested(isolated, attestation(observed, 'tessera.allowlist-mfa', tessera.organization, claim));
 }

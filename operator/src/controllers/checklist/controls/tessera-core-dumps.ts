@@ -1,6 +1,6 @@
 import type { ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { heapOpenings, isJava } from '@quorum-operator/common/contracts/jvm.ts';
-import { AGE, type Control, type Verdict } from '../control.ts';
+import { type Control, MAX_AGE, type Verdict } from '../control.ts';
 import type { WithPods } from '../transient.ts';
 import { dumpsCores, everyPod, everyProcess } from './processes.ts';
 
@@ -10,11 +10,11 @@ export const tesseraCoreDumps: Control = {
   sentence: 'Core dumps are disabled.',
   enforcedBy:
     'RLIMIT_CORE and coredump_filter are set to 0 before each program starts. The JVM writes neither crash dumps nor heap dumps.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { TesseraNode: verify, QuorumNode: verify, HsmSigner: verify },
 };
 
-const told = {
+const texts = {
   reason: 'core dumps are off for every process',
   remedy: 'Delete the pod. It is recreated from the spec. Processes started by exec do not inherit its limits.',
   shown: ({ coreLimit, coredumpFilter }: ProcessEvidence) =>
@@ -22,7 +22,7 @@ const told = {
 };
 
 function verify(subject: WithPods): Verdict | undefined {
-  return everyPod(subject, (pod) => everyProcess(pod, (process) => dumpsCores(process) ?? dumpsHeap(process), told));
+  return everyPod(subject, (pod) => everyProcess(pod, (process) => dumpsCores(process) ?? dumpsHeap(process), texts));
 }
 
 /** The container clears the JVM's option variables at startup, so the arguments are the complete options. */

@@ -1,28 +1,29 @@
 import { isOpenToAll } from '@quorum-operator/common/api/common.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { vaultIsOpenToAll, vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { vaultIsOpenToAll, vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { AGE, type Control, fail, listed, pass, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, Seen } from '../observations.ts';
+import { type Control, fail, listed, MAX_AGE, pass, type Verdict } from '../control.ts';
+import type { Observations, TesseraPodObservation } from '../observations.ts';
 import { verdictOfAll } from './processes.ts';
-import { listedConnect, refusedEgress, refusedOutside } from './reach.ts';
+import { listedConnect, refusedEgress, refusedIngress } from './reach.ts';
 
 /** Checks that forbidden ingress and egress are blocked, and that allowed connections work. */
 export const tesseraFirewall: Control = {
   id: 'tessera.firewall',
   sentence: 'Inbound and outbound connections are limited to consumers, the vault, DNS and NTP.',
   enforcedBy: "A NetworkPolicy restricts Tessera's ingress and egress.",
-  maxAgeSeconds: AGE.ingressProbe,
-  restsOnPolicies: true,
+  maxAgeSeconds: MAX_AGE.ingressProbe,
+  dependsOnPolicies: true,
   verify: {
-    TesseraNode: ({ pods, declared }, seen) => openToAll(declared) ?? verdictOfAll(pods, (pod) => verify(pod, seen)),
+    TesseraNode: ({ pods, declared }, observed) =>
+      openToAll(declared) ?? verdictOfAll(pods, (pod) => verify(pod, observed)),
   },
 };
 
 /** NetworkPolicies cannot match host names, so without CIDRs an external server's port is open to every address. */
 function openToAll({ spec }: TesseraNode): Verdict | undefined {
   const { postgres } = spec.database;
-  const vaults = spec.keys.flatMap(({ vault }) => (vault && vaultIsOpenToAll(vault) ? [vaultPlace(vault).url] : []));
+  const vaults = spec.keys.flatMap(({ vault }) => (vault && vaultIsOpenToAll(vault) ? [vaultLocation(vault).url] : []));
   const open = [...(postgres && isOpenToAll(postgres.host, postgres.cidrs) ? [postgres.host] : []), ...vaults];
   if (open.length === 0) return undefined;
   return fail(
@@ -32,13 +33,13 @@ function openToAll({ spec }: TesseraNode): Verdict | undefined {
   );
 }
 
-function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
+function verify(pod: TesseraPodObservation, observed: Observations): Verdict {
   const { egress, ingressProbe } = pod;
-  const out = refusedEgress(egress, seen.policyBreach);
+  const out = refusedEgress(egress, observed.policyBreach);
   if (out.verdict !== 'Pass') return out;
-  const into = refusedOutside(ingressProbe, [ports.tesseraPeer, ports.tesseraQ2T], seen.policyBreach);
+  const into = refusedIngress(ingressProbe, [ports.tesseraPeer, ports.tesseraQ2T], observed.policyBreach);
   if (into.verdict !== 'Pass') return into;
-  const allowed = listedConnect(pod, seen);
+  const allowed = listedConnect(pod, observed);
   if ('verdict' in allowed) return allowed.verdict;
   return pass(
     'unlisted connections are blocked in both directions',

@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } from '../control.ts';
-import type { NodeSeen, ReplicaSeen, TesseraSeen } from '../observations.ts';
-import { everyPod, LOOK_AT_POD } from './processes.ts';
+import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { NodeObservation, ReplicaObservation, TesseraObservation } from '../observations.ts';
+import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
 
 /** Compares the running image digests with the declared ones. */
 export const tesseraImmutableUpgrades: Control = {
@@ -8,16 +8,19 @@ export const tesseraImmutableUpgrades: Control = {
   sentence: 'Upgrades are frequent and immutable.',
   enforcedBy:
     'Images are pinned by digest, and configurations are named by their hash. Pods are replaced, never changed in place.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { TesseraNode: verify, QuorumNode: verify },
 };
 
-function verify(subject: NodeSeen | TesseraSeen): Verdict | undefined {
+function verify(subject: NodeObservation | TesseraObservation): Verdict | undefined {
   return everyPod(subject, (pod) => declaredRuns(pod, subject));
 }
 
-function declaredRuns({ pod: reading }: ReplicaSeen, { declared }: NodeSeen | TesseraSeen): Verdict {
-  const pod = read(reading, 'the running images', LOOK_AT_POD);
+function declaredRuns(
+  { pod: reading }: ReplicaObservation,
+  { declared }: NodeObservation | TesseraObservation,
+): Verdict {
+  const pod = read(reading, 'the running images', CHECK_POD_REMEDY);
   if (!pod.known) return pod.verdict;
   const main = declared.kind === 'TesseraNode' ? 'tessera' : 'geth';
   const evidence = listed(
@@ -43,7 +46,7 @@ function declaredRuns({ pod: reading }: ReplicaSeen, { declared }: NodeSeen | Te
     return lacking('digests', `the image of ${listed(unpinned)} is not pinned by digest`, remedy, evidence, pod.at);
   const wanted = /@(sha256:[0-9a-f]{64})$/.exec(declared.spec.image ?? '')?.[1];
   const runs = pod.value.containers.find(({ name }) => name === main);
-  if (runs?.digest === undefined) return fail(`container ${main} is not running`, LOOK_AT_POD, evidence, pod.at);
+  if (runs?.digest === undefined) return fail(`container ${main} is not running`, CHECK_POD_REMEDY, evidence, pod.at);
   if (wanted !== undefined && runs.digest !== wanted)
     return fail(
       'the running digest differs from spec.image',

@@ -1,4 +1,4 @@
-import { AGE, type Control, fail } from '../control.ts';
+import { type Control, fail, MAX_AGE } from '../control.ts';
 import { backedUp } from './backups.ts';
 import { organizationOf } from './world.ts';
 
@@ -7,10 +7,10 @@ export const tesseraKeyBackup: Control = {
   id: 'tessera.key-backup',
   sentence: "Tessera's keys have offline backups.",
   enforcedBy: 'A QuorumBackup writes an encrypted export to the destination that you configure.',
-  maxAgeSeconds: AGE.store,
+  maxAgeSeconds: MAX_AGE.store,
   verify: {
-    TesseraNode: ({ organization, backups }, seen) => {
-      const owner = organizationOf(seen, organization);
+    TesseraNode: ({ organization, backups }, observed) => {
+      const owner = organizationOf(observed, organization);
       return owner === undefined
         ? fail('its organization is not in the Consortium', 'Add it to spec.organizations of the Consortium.')
         : backedUp({ ...owner, ...(backups ? { backups } : {}) }, 'TesseraKeys');

@@ -1,11 +1,11 @@
 import { generationOf, isRotatable } from '../../../domain/tessera/key-names.ts';
-import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { KeySeen, ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
-import { attestation, seenAndAttested } from './attestations.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { KeyObservation, Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
+import { attestation, observedAndAttested } from './attestations.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
 /** Maximum age of the current key. */
-const MOST_DAYS = 365;
+const MAX_AGE_DAYS = 365;
 
 /** Checks the age of the current key, and that every Tessera pod still serves all old keys. */
 export const tesseraKeyRotation: Control = {
@@ -13,16 +13,20 @@ export const tesseraKeyRotation: Control = {
   sentence: 'The secret storage supports key rotation.',
   enforcedBy:
     'kubectl quorum rotate tessera-key creates a new key for an entry of spec.keys. Old keys are kept for decryption.',
-  maxAgeSeconds: AGE.look,
-  verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { TesseraNode: (tessera, observed) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, observed)) },
 };
 
-function verify({ status }: ManagerPodSeen, { declared, organization, keys }: TesseraSeen, seen: Seen): Verdict {
-  const manager = read(status, 'the keys that Tessera serves', LOOK_AT_POD);
-  if (!manager.known) return manager.verdict;
+function verify(
+  { status }: TesseraPodObservation,
+  { declared, organization, keys }: TesseraObservation,
+  observed: Observations,
+): Verdict {
+  const running = read(status, 'the keys that Tessera serves', CHECK_POD_REMEDY);
+  if (!running.known) return running.verdict;
   const wanted = read(keys, 'the Secrets of its keys', 'Check the log of the operator.');
   if (!wanted.known) return wanted.verdict;
-  const at = [manager.at, wanted.at];
+  const at = [running.at, wanted.at];
   const evidence = listed(wanted.value.map(shown));
   const gone = wanted.value.filter(({ publicKey }) => publicKey === undefined).map(({ name }) => name);
   if (gone.length > 0)
@@ -32,8 +36,8 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
       evidence,
       ...at,
     );
-  const served = wanted.value.filter(({ publicKey = '' }) => manager.value.publicKeys?.includes(publicKey));
-  const lost = wanted.value.filter((key) => !served.includes(key) && !isOnItsWay(key, served, wanted.value));
+  const served = wanted.value.filter(({ publicKey = '' }) => running.value.publicKeys?.includes(publicKey));
+  const lost = wanted.value.filter((key) => !served.includes(key) && !isRollingOut(key, served, wanted.value));
   const [current] = served;
   if (lost.length > 0 || current === undefined)
     return fail(
@@ -43,17 +47,17 @@ function verify({ status }: ManagerPodSeen, { declared, organization, keys }: Te
       ...at,
     );
   if (current.createdAt === undefined) {
-    const asks = `that key ${current.name} in the vault is replaced every ${MOST_DAYS} days`;
-    const said = attestation(seen, 'tessera.key-rotation', organization, asks);
-    return seenAndAttested(pass('', evidence, ...at), said);
+    const claim = `that key ${current.name} in the vault is replaced every ${MAX_AGE_DAYS} days`;
+    const attestationVerdict = attestation(observed, 'tessera.key-rotation', organization, claim);
+    return observedAndAttested(pass('', evidence, ...at), attestationVerdict);
   }
-  if (seen.now.getTime() - Date.parse(current.createdAt) > MOST_DAYS * 86_400_000) {
-    return fail(`the current key is older than ${MOST_DAYS} days`, remedy(declared, current), evidence, ...at);
+  if (observed.now.getTime() - Date.parse(current.createdAt) > MAX_AGE_DAYS * 86_400_000) {
+    return fail(`the current key is older than ${MAX_AGE_DAYS} days`, remedy(declared, current), evidence, ...at);
   }
   return pass('the current key is recent, and every old one is served', evidence, ...at);
 }
 
-function shown({ name, createdAt }: KeySeen): string {
+function shown({ name, createdAt }: KeyObservation): string {
   return createdAt === undefined ? `key ${name}` : `key ${name} was created at ${createdAt}`;
 }
 
@@ -62,8 +66,12 @@ function shown({ name, createdAt }: KeySeen): string {
  * has it, so no payload depends on it yet.
  * @param keys in spec order: a key without a creation time is newer than those listed after it
  */
-function isOnItsWay(key: KeySeen, served: readonly KeySeen[], keys: readonly KeySeen[]): boolean {
-  const isNewer = (other: KeySeen) =>
+function isRollingOut(
+  key: KeyObservation,
+  served: readonly KeyObservation[],
+  keys: readonly KeyObservation[],
+): boolean {
+  const isNewer = (other: KeyObservation) =>
     key.createdAt === undefined || other.createdAt === undefined
       ? keys.indexOf(key) < keys.indexOf(other)
       : Date.parse(key.createdAt) > Date.parse(other.createdAt);
@@ -71,7 +79,7 @@ function isOnItsWay(key: KeySeen, served: readonly KeySeen[], keys: readonly Key
 }
 
 /** The operator rotates only keys that it generated. The user must replace a key in their own Secret. */
-function remedy({ metadata, spec }: TesseraSeen['declared'], { name }: KeySeen): string {
+function remedy({ metadata, spec }: TesseraObservation['declared'], { name }: KeyObservation): string {
   const key = spec.keys.find((one) => one.name === generationOf(name).lineage);
   if (key !== undefined && !isRotatable(key))
     return `Create a new key in a Secret, and list it in spec.keys before ${key.name}. Keep the old entry.`;

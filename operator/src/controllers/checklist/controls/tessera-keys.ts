@@ -1,6 +1,6 @@
-import { AGE, type Control, fail, lacking, listed, pass, read, type Verdict } from '../control.ts';
-import type { ReplicaSeen, TesseraSeen } from '../observations.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { ReplicaObservation, TesseraObservation } from '../observations.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
 /** Checks each key's source, and that no plaintext key remains in a Secret or in a volume of the running pod. */
 export const tesseraKeys: Control = {
@@ -8,12 +8,12 @@ export const tesseraKeys: Control = {
   sentence: "Tessera's keys are kept in an HSM or a vault.",
   enforcedBy:
     "A key is stored in a vault, or is sealed by the organization's HSM and decrypted only into memory. A plain Secret is allowed only in Development.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { TesseraNode: (tessera) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera)) },
 };
 
-function verify({ pod: reading }: ReplicaSeen, { declared, leftKeys }: TesseraSeen): Verdict {
-  const pod = read(reading, 'the volumes of the pod', LOOK_AT_POD);
+function verify({ pod: reading }: ReplicaObservation, { declared, leftKeys }: TesseraObservation): Verdict {
+  const pod = read(reading, 'the volumes of the pod', CHECK_POD_REMEDY);
   if (!pod.known) return pod.verdict;
   const sources = declared.spec.keys.map((key) => ({
     name: key.name,

@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { collected } from './logs-centralized.ts';
 
 /** Like logs.centralized, for Tessera pods. */
@@ -6,6 +6,6 @@ export const tesseraLogs: Control = {
   id: 'tessera.logs',
   sentence: "Tessera's logs are collected centrally.",
   enforcedBy: 'The measures of logs.centralized apply.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { TesseraNode: collected },
 };

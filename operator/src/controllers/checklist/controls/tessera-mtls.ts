@@ -1,10 +1,10 @@
 import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, type Control, fail, listed, pass, pending, read, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { type Control, fail, listed, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
+import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
 import { databaseRefuses } from './database-taken.ts';
 import { scrapeOf } from './ledger.ts';
 import { listenersVerdict } from './listeners.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 import { undeclared } from './tessera-segment.ts';
 import { tesseraOf } from './world.ts';
 
@@ -14,21 +14,21 @@ export const tesseraMtls: Control = {
   sentence: 'Tessera uses mutual TLS with every dependency.',
   enforcedBy:
     "Each Tessera port uses TLS mode STRICT and trusts only the consortium's CAs. The database connection uses verify-full and a client certificate.",
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: { TesseraNode: verify },
 };
 
-function verify(tessera: TesseraSeen, seen: Seen): Verdict {
-  const pods = verdictOfAll(tessera.pods, (pod) => mutual(pod, tessera, seen.now));
+function verify(tessera: TesseraObservation, observed: Observations): Verdict {
+  const pods = verdictOfAll(tessera.pods, (pod) => mutual(pod, tessera, observed.now));
   if (pods.verdict !== 'Pass') return pods;
-  const admitted = nodesAdmitted(tessera, seen);
+  const admitted = nodesAdmitted(tessera, observed);
   if (admitted !== undefined && admitted.verdict !== 'Pass') return admitted;
   const times = [pods, admitted].flatMap((one) => one?.observedAt ?? []);
   return pass(pods.reason, `${admitted?.evidence ?? 'no node uses it'}; ${pods.evidence}`, ...times);
 }
 
-function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
-  const evidence = read(pod.evidence, 'the TLS handshakes', LOOK_AT_POD);
+function mutual(pod: TesseraPodObservation, tessera: TesseraObservation, now: Date): Verdict {
+  const evidence = read(pod.evidence, 'the TLS handshakes', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { listeners } = evidence.value;
   if (listeners === undefined)
@@ -37,7 +37,7 @@ function mutual(pod: ManagerPodSeen, tessera: TesseraSeen, now: Date): Verdict {
   if (verdict.verdict !== 'Pass') return verdict;
   const thirdParty = withoutPort(evidence.value, evidence.at);
   if (thirdParty.verdict !== 'Pass') return thirdParty;
-  const database = databaseRefuses(tessera, evidence.value, { toStrangers: true }, { now, at: evidence.at });
+  const database = databaseRefuses(tessera, evidence.value, { withoutCertificate: true }, { now, at: evidence.at });
   if (database.verdict !== 'Pass') return database;
   return pass(
     'every port requires a certificate of the consortium',
@@ -72,19 +72,20 @@ const TESSERA_UP = 'quorum_node_tessera_up';
  * Checks that a node can connect to Q2T. Q2T trusts only the CA of the organization's nodes, so only a node can prove
  * that it accepts clients.
  */
-function nodesAdmitted(tessera: TesseraSeen, seen: Seen): Verdict | undefined {
-  const users = seen.nodes.filter((node) => tesseraOf(seen, node) === tessera);
+function nodesAdmitted(tessera: TesseraObservation, observed: Observations): Verdict | undefined {
+  const users = observed.nodes.filter((node) => tesseraOf(observed, node) === tessera);
   if (users.length === 0) return undefined;
   const remedy =
     'Check the log of the gateways for tessera_down, and that the certificates of Q2T and the nodes are valid.';
-  const told = users.flatMap(scrapeOf).flatMap(({ node, metrics, at }) => {
+  const reports = users.flatMap(scrapeOf).flatMap(({ node, metrics, at }) => {
     const up = metrics.get(TESSERA_UP);
     return up === undefined ? [] : [{ name: node.name, up, at }];
   });
   const names = listed(users.map(({ name }) => name));
-  if (told.length === 0) return pending('no node that uses it has reported yet whether it can connect', remedy, names);
-  const times = told.map(({ at }) => at);
-  const admitted = told.filter(({ up }) => up === 1);
+  if (reports.length === 0)
+    return pending('no node that uses it has reported yet whether it can connect', remedy, names);
+  const times = reports.map(({ at }) => at);
+  const admitted = reports.filter(({ up }) => up === 1);
   if (admitted.length === 0) return fail('no node that uses it can connect to the Q2T port', remedy, names, ...times);
   return pass('a node can connect', `the Q2T port accepts ${listed(admitted.map(({ name }) => name))}`, ...times);
 }

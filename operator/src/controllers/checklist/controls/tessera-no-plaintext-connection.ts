@@ -1,7 +1,7 @@
-import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
 import { databaseRefuses } from './database-taken.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
 /**
  * Checks that no credential is in process arguments, which other containers can read, and that the database refuses
@@ -12,15 +12,15 @@ export const tesseraNoPlaintextConnection: Control = {
   sentence: 'No connection string is stored in plain text.',
   enforcedBy:
     'The configuration is stored only in Secrets. Credentials are encrypted as ENC(…) or replaced by a client certificate. The schema rejects plaintext credentials.',
-  maxAgeSeconds: AGE.look,
-  verify: { TesseraNode: (tessera, seen) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, seen)) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { TesseraNode: (tessera, observed) => verdictOfAll(tessera.pods, (pod) => verify(pod, tessera, observed)) },
 };
 
 /** Matches `--jdbc.password=…`, or the bare flag whose value is the next argument. */
 const CREDENTIAL = /(password|jdbc\.username)=|^-.*(password|jdbc\.username)$/i;
 
-function verify(pod: ManagerPodSeen, tessera: TesseraSeen, { now }: Seen): Verdict {
-  const evidence = read(pod.evidence, 'its arguments', LOOK_AT_POD);
+function verify(pod: TesseraPodObservation, tessera: TesseraObservation, { now }: Observations): Verdict {
+  const evidence = read(pod.evidence, 'its arguments', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { at, value } = evidence;
   const shown = value.processes.filter(({ command }) => command.some((part) => CREDENTIAL.test(part)));
@@ -31,7 +31,7 @@ function verify(pod: ManagerPodSeen, tessera: TesseraSeen, { now }: Seen): Verdi
       listed(shown.map(({ container }) => container)),
       at,
     );
-  const database = databaseRefuses(tessera, value, { toStrangers: false }, { now, at });
+  const database = databaseRefuses(tessera, value, { withoutCertificate: false }, { now, at });
   if (database.verdict !== 'Pass') return database;
   return pass('no argument holds a credential, and no database connection is unencrypted', database.evidence, at);
 }

@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { hardenedPod } from './host-hardened.ts';
 import { remoteManagementRefused } from './host-no-remote-management.ts';
 
@@ -7,10 +7,10 @@ export const tesseraNoRoot: Control = {
   id: 'tessera.no-root',
   sentence: "Tessera's host allows no remote root access.",
   enforcedBy: 'The measures of host.hardened and host.no-remote-management apply.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    TesseraNode: (tessera, seen) => {
-      const remote = remoteManagementRefused(seen);
+    TesseraNode: (tessera, observed) => {
+      const remote = remoteManagementRefused(observed);
       return remote.verdict === 'Pass' ? hardenedPod(tessera) : remote;
     },
   },

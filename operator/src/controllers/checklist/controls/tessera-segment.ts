@@ -1,9 +1,9 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { ListeningSocket } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, type Control, fail, listed, pass, read, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, Seen } from '../observations.ts';
-import { LOOK_AT_POD, verdictOfAll } from './processes.ts';
-import { isLoopback, refusedOutside } from './reach.ts';
+import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import type { Observations, TesseraPodObservation } from '../observations.ts';
+import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
+import { isLoopback, refusedIngress } from './reach.ts';
 
 const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
 const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
@@ -14,9 +14,9 @@ export const tesseraSegment: Control = {
   sentence: 'Tessera runs in an independent network segment.',
   enforcedBy:
     'Tessera runs in separate pods, with NetworkPolicies for ingress and egress. It can also run in a separate namespace.',
-  maxAgeSeconds: AGE.ingressProbe,
-  restsOnPolicies: true,
-  verify: { TesseraNode: ({ pods }, seen) => verdictOfAll(pods, (pod) => verify(pod, seen)) },
+  maxAgeSeconds: MAX_AGE.ingressProbe,
+  dependsOnPolicies: true,
+  verify: { TesseraNode: ({ pods }, observed) => verdictOfAll(pods, (pod) => verify(pod, observed)) },
 };
 
 /** Returns the non-loopback sockets on ports that a Tessera pod should not have. */
@@ -24,8 +24,8 @@ export function undeclared(listening: readonly ListeningSocket[]): ListeningSock
   return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
 }
 
-function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
-  const evidence = read(pod.evidence, 'the open ports of the pod', LOOK_AT_POD);
+function verify(pod: TesseraPodObservation, observed: Observations): Verdict {
+  const evidence = read(pod.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { listening } = evidence.value;
   if (listening === undefined)
@@ -42,7 +42,7 @@ function verify(pod: ManagerPodSeen, seen: Seen): Verdict {
       evidence.at,
     );
   }
-  const outside = refusedOutside(pod.ingressProbe, OF_TESSERA, seen.policyBreach);
+  const outside = refusedIngress(pod.ingressProbe, OF_TESSERA, observed.policyBreach);
   if (outside.verdict !== 'Pass') return outside;
   return pass(
     'connections from outside the segment are blocked',

@@ -1,6 +1,6 @@
-import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
-import { AGE, type Control, fail, listed, pass, pending, type Verdict } from '../control.ts';
-import type { Seen } from '../observations.ts';
+import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
+import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { Observations } from '../observations.ts';
 import { isTransient, podsOf } from '../transient.ts';
 import { tokensOf } from './signers.ts';
 import { readAll } from './world.ts';
@@ -10,8 +10,8 @@ export const tesseraSingleTenancy: Control = {
   id: 'tessera.single-tenancy',
   sentence: 'The secret storage has a single tenant.',
   enforcedBy: 'Organizations do not share a Tessera, a vault path or a token.',
-  maxAgeSeconds: AGE.look,
-  verify: { Consortium: (_, seen) => verify(seen) },
+  maxAgeSeconds: MAX_AGE.observation,
+  verify: { Consortium: (_, observed) => verify(observed) },
 };
 
 /** A resource that must belong to one organization only. */
@@ -22,11 +22,11 @@ interface Held {
   readonly organization: string;
 }
 
-function verify(seen: Seen): Verdict {
-  const status = readAll([...seen.tesseras, ...seen.nodes].flatMap(podsOf), ({ pod }) => pod, 'the pods');
+function verify(observed: Observations): Verdict {
+  const status = readAll([...observed.tesseras, ...observed.nodes].flatMap(podsOf), ({ pod }) => pod, 'the pods');
   if (!status.known) return status.verdict;
-  const credentials = vaultCredentials(seen);
-  const held = [...vaultPlaces(seen), ...(credentials.known ? credentials.value : []), ...tokens(seen)];
+  const credentials = vaultCredentials(observed);
+  const held = [...vaultPlaces(observed), ...(credentials.known ? credentials.value : []), ...tokens(observed)];
   const things = [...Map.groupBy(held, ({ id }) => id).values()].map((of) => ({
     what: [...new Set(of.map(({ what }) => what))].join(' = '),
     owners: [...new Set(of.map(({ organization }) => organization))],
@@ -44,8 +44,8 @@ function verify(seen: Seen): Verdict {
     );
   }
   if (!credentials.known) return credentials.verdict;
-  const silent = seen.signers.filter(({ gateways }) =>
-    gateways.some((door) => !isTransient(door) && !tokensOf(door).token),
+  const silent = observed.signers.filter(({ gateways }) =>
+    gateways.some((gateway) => !isTransient(gateway) && !tokensOf(gateway).token),
   );
   if (silent.length > 0)
     return pending(
@@ -62,18 +62,18 @@ function verify(seen: Seen): Verdict {
   );
 }
 
-function vaultPlaces({ tesseras }: Seen): Held[] {
+function vaultPlaces({ tesseras }: Observations): Held[] {
   return tesseras.flatMap(({ declared, organization }) =>
     declared.spec.keys.flatMap(({ vault }) => {
       if (vault === undefined) return [];
-      const what = `vault ${new URL(vaultPlace(vault).url).host}/${vaultPlace(vault).secret}`;
+      const what = `vault ${new URL(vaultLocation(vault).url).host}/${vaultLocation(vault).secret}`;
       return [{ id: what, what, organization }];
     }),
   );
 }
 
 /** Lists the Tesseras' vault credentials, identified by fingerprint. */
-function vaultCredentials({ tesseras }: Seen) {
+function vaultCredentials({ tesseras }: Observations) {
   const users = tesseras.filter(({ declared }) => declared.spec.keys.some(({ vault }) => vault !== undefined));
   if (users.length === 0) return { known: true as const, at: [], value: [] };
   const all = readAll(users, (tessera) => tessera.credentials, 'the vault credentials');
@@ -85,10 +85,10 @@ function vaultCredentials({ tesseras }: Seen) {
 }
 
 /** Lists the tokens that the running gateways use. */
-function tokens({ signers }: Seen): Held[] {
+function tokens({ signers }: Observations): Held[] {
   return signers.flatMap(({ gateways, organization }) =>
-    gateways.flatMap((door) => {
-      const { token, serviceToken } = tokensOf(door);
+    gateways.flatMap((gateway) => {
+      const { token, serviceToken } = tokensOf(gateway);
       return [token, serviceToken].flatMap((one) => {
         if (!one?.serial) return [];
         const what = `token ${one.serial}`;

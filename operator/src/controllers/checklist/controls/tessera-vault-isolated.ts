@@ -1,29 +1,29 @@
-import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
-import { AGE, type Control, fail, notApplicable, pass, type Verdict } from '../control.ts';
-import type { ManagerPodSeen, Seen, TesseraSeen } from '../observations.ts';
+import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
+import { type Control, fail, MAX_AGE, notApplicable, pass, type Verdict } from '../control.ts';
+import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
 import { verdictOfAll } from './processes.ts';
-import { refusedOutside } from './reach.ts';
+import { refusedIngress } from './reach.ts';
 
 /** Checks that a pod that is not a consumer of the vault cannot connect to it. */
 export const tesseraVaultIsolated: Control = {
   id: 'tessera.vault-isolated',
   sentence: 'The secret storage is isolated from the external network.',
   enforcedBy: 'NetworkPolicies protect the vault. Only its consumers are allowed egress to it.',
-  maxAgeSeconds: AGE.ingressProbe,
-  restsOnPolicies: true,
+  maxAgeSeconds: MAX_AGE.ingressProbe,
+  dependsOnPolicies: true,
   verify: { TesseraNode: verify },
 };
 
-function verify({ declared, pods }: TesseraSeen, seen: Seen): Verdict {
-  const vaults = declared.spec.keys.flatMap(({ vault }) => (vault ? [new URL(vaultPlace(vault).url)] : []));
+function verify({ declared, pods }: TesseraObservation, observed: Observations): Verdict {
+  const vaults = declared.spec.keys.flatMap(({ vault }) => (vault ? [new URL(vaultLocation(vault).url)] : []));
   if (vaults.length === 0) return notApplicable('it uses no vault');
-  return verdictOfAll(pods, (pod) => isolated(pod, vaults, seen));
+  return verdictOfAll(pods, (pod) => isolated(pod, vaults, observed));
 }
 
 /** The ingress probe of each Tessera pod also covers its vaults. */
-function isolated({ ingressProbe }: ManagerPodSeen, vaults: readonly URL[], seen: Seen): Verdict {
+function isolated({ ingressProbe }: TesseraPodObservation, vaults: readonly URL[], observed: Observations): Verdict {
   const wanted = vaults.map(({ port }) => Number(port || 443));
-  if (ingressProbe === undefined || !('value' in ingressProbe)) return refusedOutside(ingressProbe, wanted);
+  if (ingressProbe === undefined || !('value' in ingressProbe)) return refusedIngress(ingressProbe, wanted);
   const hosts = vaults.map(({ hostname }) => hostname);
   const tries = ingressProbe.value.tries.filter(({ target }) => hosts.includes(target));
   if (tries.length === 0)
@@ -33,10 +33,10 @@ function isolated({ ingressProbe }: ManagerPodSeen, vaults: readonly URL[], seen
       '',
       ingressProbe.at,
     );
-  const verdict = refusedOutside(
+  const verdict = refusedIngress(
     { at: ingressProbe.at, value: { ...ingressProbe.value, tries } },
     wanted,
-    seen.policyBreach,
+    observed.policyBreach,
   );
   if (verdict.verdict !== 'Pass') return verdict;
   return pass('only consumers of the vault can reach it', verdict.evidence, ingressProbe.at);

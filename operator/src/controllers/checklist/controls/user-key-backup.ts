@@ -1,4 +1,4 @@
-import { AGE, type Control } from '../control.ts';
+import { type Control, MAX_AGE } from '../control.ts';
 import { backedUp } from './backups.ts';
 
 /** Checks for an encrypted backup of the node keys that passed its restore test. */
@@ -7,6 +7,6 @@ export const userKeyBackup: Control = {
   sentence: 'Encrypted private keys are backed up.',
   enforcedBy:
     "A scheduled QuorumBackup encrypts the keys for recipients outside the cluster. Keys in the HSM are covered by the HSM's backup.",
-  maxAgeSeconds: AGE.store,
+  maxAgeSeconds: MAX_AGE.store,
   verify: { Organization: (organization) => backedUp(organization, 'NodeKeys') },
 };

@@ -1,7 +1,7 @@
 import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
-import { AGE, type Control, fail, pass, pending, type Verdict } from '../control.ts';
-import type { DoorSeen, Seen, SignerSeen } from '../observations.ts';
-import { doorOf } from './client-authorization.ts';
+import { type Control, fail, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
+import type { GatewayObservation, Observations, SignerObservation } from '../observations.ts';
+import { readGatewayEvidence } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
 /** Checks the gateway's self-test, which seals with a canary password and searches the stored data for it. */
@@ -10,37 +10,42 @@ export const userPasswords: Control = {
   sentence: 'Passwords that encrypt keys are never stored on the ledger host.',
   enforcedBy:
     'The signer derives a key from the password and then discards the password. The database holds only salted ciphertext, and logs are redacted.',
-  maxAgeSeconds: AGE.look,
+  maxAgeSeconds: MAX_AGE.observation,
   verify: {
-    HsmSigner: (signer, seen) =>
-      selfTest(signer, seen, 'passwords', 'the password appears in no stored data, log or output'),
+    HsmSigner: (signer, observed) =>
+      selfTest(signer, observed, 'passwords', 'the password appears in no stored data, log or output'),
   },
 };
 
 /** Maximum age of a self-test. Self-tests run every five minutes, so an older result means that one hangs. */
-const MOST_SECONDS = 900;
+const MAX_AGE_SECONDS = 900;
 
 type TestName = Exclude<keyof SelfTests, 'time'>;
 
 /** Checks the result of one self-test on every gateway of a signer. */
-export function selfTest({ gateways }: SignerSeen, { now }: Seen, name: TestName, good: string): Verdict {
+export function selfTest(
+  { gateways }: SignerObservation,
+  { now }: Observations,
+  name: TestName,
+  good: string,
+): Verdict {
   if (gateways.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
-  return verdictOfAll(gateways, (door) => selfTestOf(door, now, name, good));
+  return verdictOfAll(gateways, (gateway) => selfTestOf(gateway, now, name, good));
 }
 
-function selfTestOf(seen: DoorSeen, now: Date, name: TestName, good: string): Verdict {
+function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, good: string): Verdict {
   const remedy = 'The self-test of the signer failed. Check the log and the image of the gateway.';
-  const door = doorOf(seen);
-  if (!door.known) return door.verdict;
-  const { selfTests } = door.value;
-  if (selfTests === undefined) return pending('no gateway has reported a self-test yet', remedy, '', door.at);
-  if (now.getTime() - Date.parse(selfTests.time) > MOST_SECONDS * 1000) {
-    const reason = `the last self-test of a gateway is older than ${MOST_SECONDS} seconds`;
-    return fail(reason, remedy, selfTests.time, door.at);
+  const gateway = readGatewayEvidence(observed);
+  if (!gateway.known) return gateway.verdict;
+  const { selfTests } = gateway.value;
+  if (selfTests === undefined) return pending('no gateway has reported a self-test yet', remedy, '', gateway.at);
+  if (now.getTime() - Date.parse(selfTests.time) > MAX_AGE_SECONDS * 1000) {
+    const reason = `the last self-test of a gateway is older than ${MAX_AGE_SECONDS} seconds`;
+    return fail(reason, remedy, selfTests.time, gateway.at);
   }
   const test = selfTests[name];
-  if (test === undefined) return fail('a gateway does not run this self-test', 'Update the sidecar.', '', door.at);
-  if (!test.ok) return fail('the self-test of a gateway failed', remedy, test.shown, door.at);
-  return pass(good, test.shown, door.at);
+  if (test === undefined) return fail('a gateway does not run this self-test', 'Update the sidecar.', '', gateway.at);
+  if (!test.ok) return fail('the self-test of a gateway failed', remedy, test.shown, gateway.at);
+  return pass(good, test.shown, gateway.at);
 }

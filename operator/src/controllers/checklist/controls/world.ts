@@ -2,7 +2,7 @@ import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import { fail, listed, pending, type Verdict } from '../control.ts';
-import type { NodeSeen, OrganizationSeen, Seen, TesseraSeen } from '../observations.ts';
+import type { NodeObservation, Observations, OrganizationObservation, TesseraObservation } from '../observations.ts';
 
 interface Named {
   readonly name: string;
@@ -35,30 +35,30 @@ export function readAll<S extends Named, T>(
 }
 
 /** Picks the status of the node with the newest block. A node that is cut off or syncing reports old state. */
-export function atHead<T extends { readonly value: NodeStatus }>(told: readonly T[]): T | undefined {
-  return told.toSorted((a, b) => (b.value.blockNumber ?? -1) - (a.value.blockNumber ?? -1))[0];
+export function atHead<T extends { readonly value: NodeStatus }>(reported: readonly T[]): T | undefined {
+  return reported.toSorted((a, b) => (b.value.blockNumber ?? -1) - (a.value.blockNumber ?? -1))[0];
 }
 
-export function organizationOf(seen: Seen, name: string): OrganizationSeen | undefined {
-  return seen.organizations.find((organization) => organization.name === name);
+export function organizationOf(observed: Observations, name: string): OrganizationObservation | undefined {
+  return observed.organizations.find((organization) => organization.name === name);
 }
 
 /** Returns the node's address as geth reports it, in lower case. */
-export function addressOf({ status }: NodeSeen): string | undefined {
+export function addressOf({ status }: NodeObservation): string | undefined {
   return status !== undefined && 'value' in status ? status.value.address?.toLowerCase() : undefined;
 }
 
-export function nodesOfOrganization(seen: Seen, organization: string): readonly NodeSeen[] {
-  return seen.nodes.filter((node) => node.organization === organization);
+export function nodesOfOrganization(observed: Observations, organization: string): readonly NodeObservation[] {
+  return observed.nodes.filter((node) => node.organization === organization);
 }
 
-export function tesseraOf(seen: Seen, node: NodeSeen): TesseraSeen | undefined {
+export function tesseraOf(observed: Observations, node: NodeObservation): TesseraObservation | undefined {
   const { name, namespace = node.namespace } = node.declared.spec.tesseraRef ?? {};
-  return seen.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
+  return observed.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
 }
 
 /** Returns a node's reported status, which is empty if the node was not observed. */
-function told({ status }: NodeSeen): Partial<NodeStatus> {
+function reported({ status }: NodeObservation): Partial<NodeStatus> {
   return status !== undefined && 'value' in status ? status.value : {};
 }
 
@@ -66,47 +66,52 @@ function told({ status }: NodeSeen): Partial<NodeStatus> {
 interface Members {
   readonly keys: ReadonlySet<string | undefined>;
   /** Validator addresses reported by any node. */
-  readonly seated: ReadonlySet<string>;
+  readonly validatorAddresses: ReadonlySet<string>;
 }
 
 /** Cache, so that members are computed once per round and not once per node. */
-const membersOf = new WeakMap<Seen, Members>();
+const membersOf = new WeakMap<Observations, Members>();
 
 /**
  * Collects the members: local nodes by their reported keys, remote nodes by their declared enodes, and all validators.
  */
-function members(seen: Seen): Members {
-  const known = membersOf.get(seen);
+function members(observed: Observations): Members {
+  const known = membersOf.get(observed);
   if (known) return known;
-  const { organizations, validators } = seen.consortium.declared.spec;
+  const { organizations, validators } = observed.consortium.declared.spec;
   const enodes = [
     ...organizations.flatMap(({ remote }) => remote?.enodes ?? []),
     ...validators.map(({ enode }) => enode),
   ];
   const found = {
     keys: new Set([
-      ...seen.nodes.map((node) => told(node).enodeId),
+      ...observed.nodes.map((node) => reported(node).enodeId),
       ...enodes.map((enode) => enode && parseEnode(enode)?.publicKey),
     ]),
-    seated: new Set(seen.nodes.flatMap((node) => told(node).validators ?? [])),
+    validatorAddresses: new Set(observed.nodes.flatMap((node) => reported(node).validators ?? [])),
   };
-  membersOf.set(seen, found);
+  membersOf.set(observed, found);
   return found;
 }
 
 /** Fails if any of the nodes has a peer that is not a member. Otherwise returns undefined. */
-export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: string, at: Date): Verdict | undefined {
-  const { keys, seated } = members(seen);
-  const strangers = nodes.flatMap((node) =>
-    (told(node).peerIds ?? [])
-      .filter((id) => !keys.has(id) && !seated.has(identityOfPublicKey(id).address))
+export function verifyPeersAreMembers(
+  nodes: readonly NodeObservation[],
+  observed: Observations,
+  evidence: string,
+  at: Date,
+): Verdict | undefined {
+  const { keys, validatorAddresses } = members(observed);
+  const nonMembers = nodes.flatMap((node) =>
+    (reported(node).peerIds ?? [])
+      .filter((id) => !keys.has(id) && !validatorAddresses.has(identityOfPublicKey(id).address))
       .map((id) => `peer ${id.slice(0, 16)} of ${node.name}`),
   );
-  if (strangers.length === 0) return undefined;
+  if (nonMembers.length === 0) return undefined;
   const remedy = 'Identify the peer, remove it with admin_removePeer, and find out why it was admitted.';
-  const shown = [evidence, listed(strangers)].filter(Boolean).join('; ');
-  const silent = seen.nodes.filter((node) => told(node).enodeId === undefined).map(({ name }) => name);
-  const unknown = [...silent, ...seen.leaving];
+  const shown = [evidence, listed(nonMembers)].filter(Boolean).join('; ');
+  const silent = observed.nodes.filter((node) => reported(node).enodeId === undefined).map(({ name }) => name);
+  const unknown = [...silent, ...observed.leaving];
   if (unknown.length > 0) {
     const who = `${shown}; unknown node keys: ${listed(unknown)}`;
     return pending('a peer may be a starting or stopping node whose key is not known yet', remedy, who, at);
@@ -115,6 +120,6 @@ export function strangersAt(nodes: readonly NodeSeen[], seen: Seen, evidence: st
 }
 
 /** Whether another organization has a node in this cluster that reports its key. */
-export function hasNeighbours(organization: string, seen: Seen): boolean {
-  return seen.nodes.some((node) => node.organization !== organization && told(node).enodeId !== undefined);
+export function hasOtherOrganizations(organization: string, observed: Observations): boolean {
+  return observed.nodes.some((node) => node.organization !== organization && reported(node).enodeId !== undefined);
 }

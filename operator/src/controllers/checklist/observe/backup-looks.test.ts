@@ -5,7 +5,7 @@ import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resour
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { LOOK_ANNOTATION, observeStore } from './backup-looks.ts';
+import { CHECK_DESTINATION_ANNOTATION, observeDestination } from './backup-looks.ts';
 
 const START = Date.parse('2026-06-01T12:00:00Z');
 const VOLUME = { volume: { claimName: 'backups' } };
@@ -49,14 +49,14 @@ function cluster(destination: object = VOLUME) {
     policies,
     jobs: () => jobs.map(({ metadata }) => metadata.name),
     /** Advances the clock by `seconds` and observes the destination. */
-    look: (seconds = 0) => {
+    observe: (seconds = 0) => {
       now += seconds * 1000;
-      return observeStore(deps as never, backup as unknown as QuorumBackup);
+      return observeDestination(deps as never, backup as unknown as QuorumBackup);
     },
     /** Finishes the newest Job's pod with this termination message. */
-    end: (words: object) => {
+    end: (message: object) => {
       const job = jobs.at(-1)!;
-      const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(words) };
+      const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(message) };
       const own = { ...job.spec.template.metadata!.labels, 'batch.kubernetes.io/job-name': job.metadata.name };
       const status = { containerStatuses: [{ state: { terminated } }] };
       pods.push(partial<Pod>({ metadata: { name: job.metadata.name, labels: own }, status }));
@@ -70,73 +70,73 @@ function cluster(destination: object = VOLUME) {
 
 describe('the destination of a QuorumBackup', () => {
   it('is checked after the first backup and every ten minutes, keeping the last result meanwhile', async () => {
-    const { backup, look, end, jobs } = cluster();
+    const { backup, observe, end, jobs } = cluster();
     delete backup.status.lastBackup;
-    expect(await look()).toMatchObject({ error: expect.stringContaining('no backup') });
+    expect(await observe()).toMatchObject({ error: expect.stringContaining('no backup') });
     expect(jobs()).toEqual([]);
     backup.status.lastBackup = { name: 'first' };
-    expect(await look()).toBeUndefined();
-    expect(await look(20)).toBeUndefined();
+    expect(await observe()).toBeUndefined();
+    expect(await observe(20)).toBeUndefined();
     expect(jobs()).toHaveLength(1);
     end(found('first'));
     const first = { at: new Date(START + 20_000), value: found('first') };
-    expect(await look(560)).toEqual(first);
+    expect(await observe(560)).toEqual(first);
     expect(jobs()).toHaveLength(1);
-    expect(await look(20)).toEqual(first);
-    expect(await look(20)).toEqual(first);
+    expect(await observe(20)).toEqual(first);
+    expect(await observe(20)).toEqual(first);
     expect(jobs()).toHaveLength(2);
     end({ damaged: [] });
-    expect(await look()).toMatchObject({ value: { damaged: [] } });
+    expect(await observe()).toMatchObject({ value: { damaged: [] } });
     expect(jobs()).toHaveLength(1);
   });
 
   it('is checked again on request, after a new backup, and when the destination changes', async () => {
-    const { backup, look, end, jobs } = cluster();
+    const { backup, observe, end, jobs } = cluster();
     const changes = [
-      () => (backup.metadata.annotations[LOOK_ANNOTATION] = 'now'),
+      () => (backup.metadata.annotations[CHECK_DESTINATION_ANNOTATION] = 'now'),
       () => (backup.status.lastBackup = { name: 'second' }),
       () => Object.assign(backup.spec.destination, { volume: { claimName: 'others' } }),
     ];
-    await look();
+    await observe();
     for (const change of changes) {
       end(found('first'));
       const before = jobs();
-      await look(20);
+      await observe(20);
       expect(jobs()).toEqual(before.slice(-1));
       change();
-      await look(20);
+      await observe(20);
       expect(jobs()).toHaveLength(2);
     }
   });
 
   it('keeps the last result for 25 minutes when checks fail, and is retried every two minutes', async () => {
-    const { look, end, jobs } = cluster();
-    await look();
+    const { observe, end, jobs } = cluster();
+    await observe();
     end(found('first'));
-    await look(600);
+    await observe(600);
     for (let minutes = 10; minutes < 24; minutes += 2) {
       end({ error: 'bucket b cannot be reached' });
-      expect(await look(120)).toMatchObject({ value: found('first') });
+      expect(await observe(120)).toMatchObject({ value: found('first') });
       expect(jobs()).toHaveLength(3);
     }
     end({ error: 'bucket b cannot be reached' });
-    expect(await look(120)).toMatchObject({ error: 'bucket b cannot be reached' });
+    expect(await observe(120)).toMatchObject({ error: 'bucket b cannot be reached' });
   });
 
   it('is checked again when the pod with the result was deleted', async () => {
-    const { look, end, losePods, jobs } = cluster();
-    await look();
+    const { observe, end, losePods, jobs } = cluster();
+    await observe();
     end(found('first'));
     losePods();
     const before = jobs();
-    expect(await look(20)).toBeUndefined();
+    expect(await observe(20)).toBeUndefined();
     expect(jobs()).toHaveLength(1);
     expect(jobs()).not.toEqual(before);
   });
 
   it('is the only egress of the check pod when it is a bucket', async () => {
-    const { look, policies } = cluster(S3);
-    await look();
+    const { observe, policies } = cluster(S3);
+    await observe();
     const storage = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'storage' } } };
     expect(policies.map(({ spec }) => spec)).toMatchObject([
       {

@@ -4,23 +4,27 @@ import type { StoreFindings } from '@quorum-operator/common/contracts/backup-loo
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
-import { LOOK_FOR_ANNOTATION, lookJob, lookNetworkPolicy } from '../../../domain/backup/look-job.ts';
+import {
+  CHECK_FOR_ANNOTATION,
+  destinationCheckJob,
+  destinationCheckNetworkPolicy,
+} from '../../../domain/backup/look-job.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
-import { type Look, looksOf } from '../../../domain/backup/looks.ts';
+import { type DestinationCheck, destinationChecksOf } from '../../../domain/backup/looks.ts';
 import { backupPodSettings } from '../../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
-import { AGE } from '../control.ts';
+import { MAX_AGE } from '../control.ts';
 
 /** Interval between checks of an unchanged destination. */
-const EVERY_SECONDS = 600;
+const INTERVAL_SECONDS = 600;
 /** Delay after a failed check. */
 const RETRY_SECONDS = 120;
 /** Minimum interval between two Jobs. */
-const REST_SECONDS = 20;
+const MIN_INTERVAL_SECONDS = 20;
 /** QuorumBackup annotation. Any new value triggers an immediate check of the destination. */
-export const LOOK_ANNOTATION = `${GROUP}/look-requested`;
+export const CHECK_DESTINATION_ANNOTATION = `${GROUP}/look-requested`;
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
@@ -29,56 +33,59 @@ type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
  * check when it is due. A Job is kept until the next one finishes, so that a new leader can read its result.
  * @returns undefined until a check has finished
  */
-export async function observeStore(deps: Deps, backup: QuorumBackup): Promise<Reading<StoreFindings> | undefined> {
+export async function observeDestination(
+  deps: Deps,
+  backup: QuorumBackup,
+): Promise<Reading<StoreFindings> | undefined> {
   const now = deps.now();
   // An unused volume binds to the host of its first pod, which must be the backup's pod.
   if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup has completed yet' };
-  const looks = looksOf(deps.informers, backup);
-  const newest = looks.find(({ outcome }) => outcome !== 'lost');
-  const ended = looks.flatMap(({ job, outcome }) =>
+  const checks = destinationChecksOf(deps.informers, backup);
+  const newest = checks.find(({ outcome }) => outcome !== 'lost');
+  const ended = checks.flatMap(({ job, outcome }) =>
     outcome === undefined || outcome === 'lost' ? [] : [{ job, reading: outcome }],
   );
   // After a failed check, the previous result is used until it expires. Its Job is kept longer, for the QuorumBackup's
   // conditions.
-  const seen = ended.find(({ reading }) => 'value' in reading);
-  const counts = seen !== undefined && now.getTime() - seen.reading.at.getTime() <= AGE.store * 1000;
-  const told = counts ? seen : ended[0];
-  const kept = [newest?.job, ended[0]?.job, seen?.job];
-  for (const { job } of looks) if (!kept.includes(job)) await remove(deps, job);
-  const lookFor = lookForOf(backup);
+  const observed = ended.find(({ reading }) => 'value' in reading);
+  const counts = observed !== undefined && now.getTime() - observed.reading.at.getTime() <= MAX_AGE.store * 1000;
+  const result = counts ? observed : ended[0];
+  const kept = [newest?.job, ended[0]?.job, observed?.job];
+  for (const { job } of checks) if (!kept.includes(job)) await remove(deps, job);
+  const trigger = triggerHash(backup);
   try {
-    if (isDue(newest, lookFor, now)) await begin(deps, backup, lookFor);
+    if (isDue(newest, trigger, now)) await begin(deps, backup, trigger);
   } catch (error) {
-    return told?.reading ?? { at: now, error: (error as Error).message };
+    return result?.reading ?? { at: now, error: (error as Error).message };
   }
-  return told?.reading;
+  return result?.reading;
 }
 
 /**
  * Hashes the triggers of a check: the request annotation, the latest backup and the destination. None of them is used
  * as evidence.
  */
-function lookForOf({ metadata, spec, status }: QuorumBackup): string {
-  const asked = metadata.annotations?.[LOOK_ANNOTATION] ?? '';
-  return shortHash(asked, status?.lastBackup?.name ?? '', stableJson(spec.destination));
+function triggerHash({ metadata, spec, status }: QuorumBackup): string {
+  const requested = metadata.annotations?.[CHECK_DESTINATION_ANNOTATION] ?? '';
+  return shortHash(requested, status?.lastBackup?.name ?? '', stableJson(spec.destination));
 }
 
-function isDue(newest: Look | undefined, lookFor: string, now: Date): boolean {
+function isDue(newest: DestinationCheck | undefined, trigger: string, now: Date): boolean {
   if (newest === undefined) return true;
   const { job, outcome } = newest;
   if (outcome === undefined || outcome === 'lost') return false;
   const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp!)) / 1000;
-  const every = 'error' in outcome ? RETRY_SECONDS : EVERY_SECONDS;
-  return job.metadata.annotations?.[LOOK_FOR_ANNOTATION] !== lookFor || age >= every;
+  const every = 'error' in outcome ? RETRY_SECONDS : INTERVAL_SECONDS;
+  return job.metadata.annotations?.[CHECK_FOR_ANNOTATION] !== trigger || age >= every;
 }
 
-async function begin(deps: Deps, backup: QuorumBackup, lookFor: string): Promise<void> {
+async function begin(deps: Deps, backup: QuorumBackup, trigger: string): Promise<void> {
   const { client, config, now } = deps;
-  const policy = lookNetworkPolicy(backup);
+  const policy = destinationCheckNetworkPolicy(backup);
   // The name is stable for a while, so a Job that is not in the cache yet is not created twice.
-  const turn = Math.floor(now().getTime() / (REST_SECONDS * 1000)).toString(36);
+  const turn = Math.floor(now().getTime() / (MIN_INTERVAL_SECONDS * 1000)).toString(36);
   const job = withPodSettings(
-    lookJob(backup, `${backup.metadata.name}-look-${turn}`, config.sidecarImage, lookFor),
+    destinationCheckJob(backup, `${backup.metadata.name}-look-${turn}`, config.sidecarImage, trigger),
     backupPodSettings(deps, backup),
   );
   if (policy) await client.apply(NETWORKPOLICIES, policy, { fieldManager: FIELD_MANAGER });

@@ -1,8 +1,8 @@
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { BackupSeen } from '../observations.ts';
-import { observeStore } from './backup-looks.ts';
+import type { BackupObservation } from '../observations.ts';
+import { observeDestination } from './backup-looks.ts';
 import type { Readings } from './readings.ts';
 
 /** Observes an organization's QuorumBackups in a namespace, and the contents of each destination. */
@@ -11,8 +11,8 @@ export function observeBackups(
   readings: Readings,
   namespace: string,
   organization: string,
-): Promise<Reading<BackupSeen[]>> {
-  return readings.look(`backups ${namespace} ${organization}`, async () => {
+): Promise<Reading<BackupObservation[]>> {
+  return readings.read(`backups ${namespace} ${organization}`, async () => {
     const backups = deps.informers
       .of(QUORUMBACKUPS)
       .list(namespace)
@@ -21,7 +21,7 @@ export function observeBackups(
       throw new Error(`the operator cannot read resources in namespace ${namespace}`);
     return Promise.all(
       backups.map(async (backup) => {
-        const store = await observeStore(deps, backup);
+        const store = await observeDestination(deps, backup);
         return { name: backup.metadata.name, ...(store ? { store } : {}) };
       }),
     );

@@ -1,7 +1,7 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { expect, it } from 'vitest';
-import { goodWorld } from '../../../../test/checklist/testing.ts';
-import { settled } from '../control.ts';
+import { passingObservations } from '../../../../test/checklist/testing.ts';
+import { withAgeLimit } from '../control.ts';
 import { hostNoRemoteManagement, remoteManagementRefused } from '../controls/host-no-remote-management.ts';
 import { observeCluster } from './cluster.ts';
 import { Readings } from './readings.ts';
@@ -16,7 +16,7 @@ type Answer = keyof typeof answers | 'none';
  * Fakes an API server that refuses exec, except in the namespaces given. Returns a function that runs one round, 20 s
  * after the previous one.
  */
-function clusterOf(namespaces: readonly string[], told: Record<string, Answer>) {
+function clusterOf(namespaces: readonly string[], responses: Record<string, Answer>) {
   let now = new Date('2026-01-01T00:00:00Z');
   const clock = () => now;
   const readings = new Readings(clock);
@@ -26,7 +26,7 @@ function clusterOf(namespaces: readonly string[], told: Record<string, Answer>) 
     list: nothing,
     send: async ({ path }: { path: string }) => {
       const namespace = /^\/api\/v1\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '';
-      const answer = told[namespace] ?? 'refused';
+      const answer = responses[namespace] ?? 'refused';
       if (answer === 'none') throw new Error('connection reset');
       throw new KubeApiError({ request: `GET ${path}`, ...answers[answer] });
     },
@@ -37,14 +37,18 @@ function clusterOf(namespaces: readonly string[], told: Record<string, Answer>) 
     now = new Date(now.getTime() + 20_000);
     const cluster = await observeCluster(deps as never, readings, namespaces);
     readings.endRound();
-    return settled(hostNoRemoteManagement, remoteManagementRefused({ ...goodWorld(), now, cluster }), now);
+    return withAgeLimit(
+      hostNoRemoteManagement,
+      remoteManagementRefused({ ...passingObservations(), now, cluster }),
+      now,
+    );
   };
 }
 
-const rounds = async <T>(look: () => Promise<T>, count = 12) => {
-  const seen: T[] = [];
-  while (seen.length < count) seen.push(await look());
-  return seen;
+const rounds = async <T>(runRound: () => Promise<T>, count = 12) => {
+  const observed: T[] = [];
+  while (observed.length < count) observed.push(await runRound());
+  return observed;
 };
 
 const many = Array.from({ length: 12 }, (_, index) => `org-${index}`);
@@ -61,14 +65,14 @@ it('passes in every round when all namespaces refuse exec', async () => {
 });
 
 it('uses the last response until it expires, and does not let a missing one hide an admitted exec', async () => {
-  const told: Record<string, Answer> = {};
-  const look = clusterOf(many, told);
-  expect((await look()).verdict).toBe('Pass');
-  told['org-1'] = 'none';
-  const seen = await rounds(look, 4);
-  expect(seen.map(({ verdict }) => verdict)).toEqual(['Pass', 'Pass', 'Pass', 'Fail']);
-  expect(seen[3]!.reason).toMatch(/exec.*cannot.*observed/);
-  told['org-2'] = 'admitted';
-  const later = await rounds(look, 2);
+  const responses: Record<string, Answer> = {};
+  const runRound = clusterOf(many, responses);
+  expect((await runRound()).verdict).toBe('Pass');
+  responses['org-1'] = 'none';
+  const observed = await rounds(runRound, 4);
+  expect(observed.map(({ verdict }) => verdict)).toEqual(['Pass', 'Pass', 'Pass', 'Fail']);
+  expect(observed[3]!.reason).toMatch(/exec.*cannot.*observed/);
+  responses['org-2'] = 'admitted';
+  const later = await rounds(runRound, 2);
   expect(later[1]!.reason).toMatch(/refuse.*exec/);
 });

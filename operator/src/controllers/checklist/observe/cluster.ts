@@ -1,11 +1,16 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { NODES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { WatchersPlace } from '../../../base/config.ts';
+import type { HostAgentSelector } from '../../../base/config.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { podIsReady } from '../../../domain/workload/pod.ts';
-import type { ClusterSeen, MachineSeen, RefusalSeen, SensorSeen } from '../observations.ts';
+import type {
+  ClusterObservation,
+  HostAgentObservation,
+  KubeNodeObservation,
+  RefusalObservation,
+} from '../observations.ts';
 import type { Readings } from './readings.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
@@ -14,13 +19,13 @@ type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
  * Name of a pod and a Kubernetes node that never exist. The operator may exec only into these, so its test requests
  * reach nothing even if they are admitted.
  */
-export const NOBODY = 'checklist-probe.quorum-operator.io';
+export const PROBE_TARGET_NAME = 'checklist-probe.quorum-operator.io';
 
 /**
  * Minimum interval between identical requests, just under one round. Refused test requests go to the cluster's audit
  * log, where real attempts must stand out, so pod changes must not trigger more of them.
  */
-const AGAIN_SECONDS = 15;
+const INTERVAL_SECONDS = 15;
 
 interface PrometheusRule extends KubeObject {
   spec?: { groups?: readonly { rules?: readonly { alert?: string }[] }[] };
@@ -39,16 +44,16 @@ export async function observeCluster(
   deps: Deps,
   readings: Readings,
   namespaces: readonly string[],
-): Promise<ClusterSeen> {
+): Promise<ClusterObservation> {
   const { sensors, collectors } = deps.config.checklist;
   const [refusals, watching, collecting, alerts] = await Promise.all([
-    namespaces.length === 0 ? undefined : refusalsSeen(deps, readings, namespaces),
-    watchers(deps, readings, sensors),
-    watchers(deps, readings, collectors),
-    readings.atMost('alerts', AGAIN_SECONDS, () => alertNames(deps)),
+    namespaces.length === 0 ? undefined : observeRefusals(deps, readings, namespaces),
+    observeHostAgents(deps, readings, sensors),
+    observeHostAgents(deps, readings, collectors),
+    readings.readCached('alerts', INTERVAL_SECONDS, () => alertNames(deps)),
   ]);
   return {
-    kubeNodes: machinesSeen(deps),
+    kubeNodes: observeKubeNodes(deps),
     ...(refusals === undefined ? {} : { remoteManagement: refusals }),
     sensors: watching,
     collectors: collecting,
@@ -57,7 +62,7 @@ export async function observeCluster(
 }
 
 /** The node cache is kept current by a watch, so its content counts as observed now. */
-function machinesSeen({ informers, now }: Deps): Reading<MachineSeen[]> {
+function observeKubeNodes({ informers, now }: Deps): Reading<KubeNodeObservation[]> {
   const value = informers
     .of(NODES)
     .list()
@@ -73,23 +78,23 @@ function machinesSeen({ informers, now }: Deps): Reading<MachineSeen[]> {
  * Tests exec in each namespace, and the bypass through nodes/proxy. Each response is cached separately, because
  * namespaces can differ.
  */
-async function refusalsSeen(
+async function observeRefusals(
   deps: Deps,
   readings: Readings,
   namespaces: readonly string[],
-): Promise<Reading<RefusalSeen[]>> {
+): Promise<Reading<RefusalObservation[]>> {
   const ask = (what: string, path: string) =>
-    readings.atMost(`refusal of ${what}`, AGAIN_SECONDS, () => askRefusal(deps, what, path));
+    readings.readCached(`refusal of ${what}`, INTERVAL_SECONDS, () => testRefusal(deps, what, path));
   return together(
     await Promise.all([
-      ...namespaces.map((one) => ask(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${NOBODY}/exec`)),
-      ask('nodes/proxy', `/api/v1/nodes/${NOBODY}/proxy/exec`),
+      ...namespaces.map((one) => ask(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${PROBE_TARGET_NAME}/exec`)),
+      ask('nodes/proxy', `/api/v1/nodes/${PROBE_TARGET_NAME}/proxy/exec`),
     ]),
   );
 }
 
 /** Combines the responses, with the time of the oldest. A missing response does not hide an admitted request. */
-function together(answers: readonly Reading<RefusalSeen>[]): Reading<RefusalSeen[]> {
+function together(answers: readonly Reading<RefusalObservation>[]): Reading<RefusalObservation[]> {
   const known = answers.filter((answer) => 'value' in answer);
   const missing = answers.find((answer) => 'error' in answer);
   if (missing !== undefined && known.every(({ value }) => value.refused)) return missing;
@@ -97,7 +102,7 @@ function together(answers: readonly Reading<RefusalSeen>[]): Reading<RefusalSeen
   return { at, value: known.map(({ value }) => value) };
 }
 
-async function askRefusal({ client }: Deps, what: string, path: string): Promise<RefusalSeen> {
+async function testRefusal({ client }: Deps, what: string, path: string): Promise<RefusalObservation> {
   try {
     // Uses GET, as a WebSocket client does, so nothing is written.
     await client.send({ method: 'GET', path, query: { command: 'true', container: 'none', stdout: true } });
@@ -116,14 +121,14 @@ async function askRefusal({ client }: Deps, what: string, path: string): Promise
 }
 
 /** Lists sensor or collector pods by the configured labels. */
-async function watchers(
+async function observeHostAgents(
   { client, now }: Deps,
   readings: Readings,
-  place: WatchersPlace | undefined,
-): Promise<Reading<SensorSeen[] | undefined>> {
+  place: HostAgentSelector | undefined,
+): Promise<Reading<HostAgentObservation[] | undefined>> {
   if (place === undefined) return { at: now(), value: undefined };
   const { namespace, labelSelector } = place;
-  return readings.look(`watchers ${namespace}/${labelSelector}`, async () => {
+  return readings.read(`watchers ${namespace}/${labelSelector}`, async () => {
     const { items } = await client.list(PODS, { namespace, labelSelector });
     return items.map((pod) => ({
       name: pod.metadata.name,

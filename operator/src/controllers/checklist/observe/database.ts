@@ -6,8 +6,8 @@ import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf } from '../../../domain/directory/claims.ts';
 import { databasePods } from '../../../domain/workload/database-pods.ts';
-import type { DatabasePodSeen } from '../observations.ts';
-import { hasEnded, podSeen } from './pods.ts';
+import type { DatabasePodObservation } from '../observations.ts';
+import { hasEnded, podObservation } from './pods.ts';
 import type { Readings } from './readings.ts';
 import { observeVolumes } from './volumes.ts';
 
@@ -21,7 +21,7 @@ export async function observeDatabase(
   readings: Readings,
   consortium: Consortium,
   { metadata, spec }: TesseraNode | HsmSigner,
-): Promise<{ database?: Reading<DatabasePodSeen[]> }> {
+): Promise<{ database?: Reading<DatabasePodObservation[]> }> {
   const known = databasePods(spec.database);
   if (known === undefined) return {};
   const { namespace = metadata.namespace!, labels } = known;
@@ -32,10 +32,10 @@ export async function observeDatabase(
   const labelSelector = Object.entries(labels)
     .map(([name, value]) => `${name}=${value}`)
     .join(',');
-  const database = await readings.look(`database ${namespace}/${labelSelector}`, async () => {
+  const database = await readings.read(`database ${namespace}/${labelSelector}`, async () => {
     const { items } = await deps.client.list(PODS, { namespace, labelSelector });
     // Skip finished pods that initialized an instance. Their volumes now belong to the instance's pod.
-    const pods = items.filter((pod) => !hasEnded(pod)).map(podSeen);
+    const pods = items.filter((pod) => !hasEnded(pod)).map(podObservation);
     return Promise.all(
       pods.map(async (pod) => {
         const volumes = await observeVolumes(deps, readings, namespace, pod);

@@ -1,4 +1,4 @@
-import type { PolicyBreach, Seen } from '../observations.ts';
+import type { Observations, PolicyBreach } from '../observations.ts';
 import { isTransient } from '../transient.ts';
 
 /** A connection that opened this often within the window counts as open until it stops flapping. */
@@ -50,14 +50,14 @@ export class Enforcement {
    * other
    * @returns whether a forbidden connection opened or closed
    */
-  record(seen: Pick<Seen, 'now' | 'nodes' | 'tesseras'>, egressAt: Date): boolean {
-    const now = seen.now.getTime();
+  record(observed: Pick<Observations, 'now' | 'nodes' | 'tesseras'>, egressAt: Date): boolean {
+    const now = observed.now.getTime();
     // If the clock was set back, no probe could ever be newer than these times.
     this.#changedAt = Math.min(this.#changedAt, now);
-    if (this.#breach && this.#breach.at > seen.now) this.#breach = { ...this.#breach, at: seen.now };
+    if (this.#breach && this.#breach.at > observed.now) this.#breach = { ...this.#breach, at: observed.now };
     for (const [what, { lastOpen }] of this.#connections)
       if (now - lastOpen > FORGET_MS) this.#connections.delete(what);
-    const changes = attemptsOf(seen, egressAt).filter((attempt) => this.#update(attempt, now));
+    const changes = attemptsOf(observed, egressAt).filter((attempt) => this.#update(attempt, now));
     for (const { what, open, at } of changes) {
       this.#changedAt = Math.max(this.#changedAt, at);
       if (open && at > (this.#breach?.at.getTime() ?? 0)) this.#breach = { what, at: new Date(at) };
@@ -81,7 +81,7 @@ export class Enforcement {
 }
 
 /** Pods that start or stop are left out: a network plugin may apply policies to a new pod with a delay. */
-function attemptsOf({ nodes, tesseras }: Pick<Seen, 'nodes' | 'tesseras'>, egressAt: Date): Attempt[] {
+function attemptsOf({ nodes, tesseras }: Pick<Observations, 'nodes' | 'tesseras'>, egressAt: Date): Attempt[] {
   const pods = [...nodes, ...tesseras.flatMap(({ namespace, pods }) => pods.map((pod) => ({ ...pod, namespace })))];
   return pods
     .filter((pod) => !isTransient(pod))

@@ -10,9 +10,9 @@ import { expect, it } from 'vitest';
 import { NOW } from '../../../../test/checklist/testing.ts';
 import { demoConsortium, hsmSigner, quorumNode } from '../../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { observe } from './gather.ts';
-import { Reaches } from './reaches.ts';
+import { ProbeResults } from './reaches.ts';
 import { Readings } from './readings.ts';
 
 const pod = (ordinal: number, phase = 'Running'): Pod => ({
@@ -51,11 +51,11 @@ function cluster(replicas: number, database: object = {}) {
       get: ({ name }: Key) => objects(type).find(({ metadata }) => metadata.name === name),
     }),
   };
-  const answer = async ({ address }: DoorTarget) => {
+  const answer = async ({ address }: GatewayTarget) => {
     asked.push(address);
     return { processes: [] };
   };
-  const doors = {
+  const gateways = {
     evidence: answer,
     status: async () => ({}),
     metrics: async () => '',
@@ -63,67 +63,67 @@ function cluster(replicas: number, database: object = {}) {
   };
   const client = { list: async () => ({ items: [] }), get: async () => undefined };
   const now = () => state.now;
-  const deps = { client, informers, doors, now, config: { namespace: 'system', checklist: {} } };
+  const deps = { client, informers, gateways, now, config: { namespace: 'system', checklist: {} } };
   const readings = new Readings(now);
-  const reaches = new Reaches(readings);
-  const lookAtAll = () => observe(deps as never, readings, reaches, demoConsortium());
-  const look = async () => {
+  const probeResults = new ProbeResults(readings);
+  const observeAll = () => observe(deps as never, readings, probeResults, demoConsortium());
+  const observeTesseraPods = async () => {
     asked.length = 0;
-    return (await lookAtAll()).tesseras[0]!.pods;
+    return (await observeAll()).tesseras[0]!.pods;
   };
-  const lookAtDoors = async () => (await lookAtAll()).signers[0]!.gateways.map(({ name }) => name);
-  return { state, asked, look, lookAtDoors, lookAtAll };
+  const observeGateways = async () => (await observeAll()).signers[0]!.gateways.map(({ name }) => name);
+  return { state, asked, observeTesseraPods, observeGateways, observeAll };
 }
 
 it('queries every running Tessera pod, including a surge pod, and skips terminated pods', async () => {
-  const { state, asked, look } = cluster(1);
+  const { state, asked, observeTesseraPods } = cluster(1);
   state.pods = [pod(0), pod(1), pod(7, 'Failed')];
-  const pods = await look();
+  const pods = await observeTesseraPods();
   expect(pods.map(({ name }) => name)).toEqual(['alpha-tessera-0', 'alpha-tessera-1']);
   expect(pods.every(({ evidence }) => evidence && 'value' in evidence)).toBe(true);
   expect(asked.sort()).toEqual(['10.0.0.0', '10.0.0.1']);
 });
 
 it('uses the last observation of a deleted pod for a minute, then reports it missing', async () => {
-  const { state, look } = cluster(2);
+  const { state, observeTesseraPods } = cluster(2);
   state.pods = [pod(0), pod(1)];
-  await look();
+  await observeTesseraPods();
   state.pods = [pod(0)];
   state.now = new Date(NOW.getTime() + 30_000);
-  expect((await look())[1]).toMatchObject({ pod: { at: NOW, value: { uid: 'uid-1' } } });
+  expect((await observeTesseraPods())[1]).toMatchObject({ pod: { at: NOW, value: { uid: 'uid-1' } } });
   state.now = new Date(NOW.getTime() + 70_000);
-  expect((await look())[1]).toMatchObject({
+  expect((await observeTesseraPods())[1]).toMatchObject({
     name: 'alpha-tessera-1',
     pod: { error: expect.stringMatching(/alpha-tessera-1.*exist/) },
   });
 });
 
 it('queries at most four pods of a Tessera', async () => {
-  const { state, asked, look } = cluster(2);
+  const { state, asked, observeTesseraPods } = cluster(2);
   state.pods = [0, 1, 2, 3, 4, 5].map((ordinal) => pod(ordinal));
-  const pods = await look();
+  const pods = await observeTesseraPods();
   expect(asked).toHaveLength(4);
   expect(pods.map(({ evidence }) => evidence !== undefined)).toEqual([true, true, true, true, false, false]);
 });
 
 it('does not count an evicted signer pod as a gateway', async () => {
-  const { state, lookAtDoors } = cluster(1);
+  const { state, observeGateways } = cluster(1);
   state.pods = [pod(0), pod(1, 'Failed')].map((one) => {
     const own = { [labels.component]: 'signer', [labels.signer]: 'alpha-signer' };
     return { ...one, metadata: { ...one.metadata, labels: own } };
   });
-  expect(await lookAtDoors()).toEqual(['alpha-tessera-0']);
+  expect(await observeGateways()).toEqual(['alpha-tessera-0']);
 });
 
 it('observes database pods by their declared labels, for a Tessera and for a signer', async () => {
   const postgres = { host: 'db.demo-alpha.svc', podLabels: { app: 'postgres' } };
-  const { tesseras, signers } = await cluster(1, { postgres }).lookAtAll();
+  const { tesseras, signers } = await cluster(1, { postgres }).observeAll();
   const none = { at: NOW, value: [] };
   expect([tesseras[0]?.database, signers[0]?.database]).toEqual([none, none]);
 });
 
 it('lists the pod of a deleted node as leaving until it is gone', async () => {
-  const { state, lookAtAll } = cluster(1);
+  const { state, observeAll } = cluster(1);
   const nodeOf = (name: string, rest: object = {}) => quorumNode({}, { name, namespace: 'demo-alpha', ...rest });
   const podOf = (name: string, consortium = 'demo') => ({
     ...pod(0),
@@ -135,5 +135,5 @@ it('lists the pod of a deleted node as leaving until it is gone', async () => {
   });
   state.nodes = [nodeOf('stays'), nodeOf('goes', { deletionTimestamp: NOW.toISOString() })];
   state.pods = [podOf('stays-0'), podOf('goes-0'), podOf('gone-0'), podOf('other-0', 'other')];
-  expect((await lookAtAll()).leaving).toEqual(['goes-0', 'gone-0']);
+  expect((await observeAll()).leaving).toEqual(['goes-0', 'gone-0']);
 });

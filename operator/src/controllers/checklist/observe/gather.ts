@@ -9,39 +9,39 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { podName } from '../../../domain/workload/pod.ts';
 import type {
-  DoorSeen,
-  ManagerPodSeen,
-  NodeSeen,
-  OrganizationSeen,
-  PodSeen,
-  Seen,
-  SignerSeen,
-  TesseraSeen,
+  GatewayObservation,
+  NodeObservation,
+  Observations,
+  OrganizationObservation,
+  PodObservation,
+  SignerObservation,
+  TesseraObservation,
+  TesseraPodObservation,
 } from '../observations.ts';
 import { observeBackups } from './backups.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
-import { askCompanion, askDoor, eachOf } from './doors.ts';
-import { observeLeftKeys } from './left-keys.ts';
-import { observeManagerKeys } from './manager-keys.ts';
-import { hasEnded, podSeen } from './pods.ts';
-import type { Reaches } from './reaches.ts';
+import { mapConcurrently, queryGateway, queryTesseraSidecar } from './doors.ts';
+import { observeLeftoverKeys } from './left-keys.ts';
+import { observeTesseraKeys } from './manager-keys.ts';
+import { hasEnded, podObservation } from './pods.ts';
+import type { ProbeResults } from './reaches.ts';
 import type { Readings } from './readings.ts';
 import { observeCredentials } from './vault-credentials.ts';
 import { observeVolumes } from './volumes.ts';
 
-export type ObserveDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'doors' | 'now'>;
+export type ObserveDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'gateways' | 'now'>;
 
 /** Observes everything that belongs to a consortium in this cluster. */
 export async function observe(
   deps: ObserveDeps,
   readings: Readings,
-  reaches: Pick<Reaches, 'of'>,
+  probeResults: Pick<ProbeResults, 'of'>,
   consortium: Consortium,
-): Promise<Seen> {
+): Promise<Observations> {
   const { name } = consortium.metadata;
   const own = <T extends QuorumNode | TesseraNode | HsmSigner>(type: ResourceType<T>): T[] =>
     deps.informers
@@ -55,12 +55,14 @@ export async function observe(
   // List these before querying peers, because a pod that exits meanwhile may still appear as a peer.
   const leaving = leavingPods(deps, name, declaredNodes);
   const [nodes, tesseras, organizations, cluster] = await Promise.all([
-    eachOf(declaredNodes, (node) => observeNode(deps, readings, reaches, node)),
-    eachOf(own(TESSERANODES), (tessera) => observeTessera(deps, readings, reaches, consortium, tessera)),
+    mapConcurrently(declaredNodes, (node) => observeNode(deps, readings, probeResults, node)),
+    mapConcurrently(own(TESSERANODES), (tessera) => observeTessera(deps, readings, probeResults, consortium, tessera)),
     Promise.all(consortium.spec.organizations.map((one) => observeOrganization(deps, readings, consortium, one))),
     observeCluster(deps, readings, namespaces),
   ]);
-  const signers = await eachOf(own(HSMSIGNERS), (signer) => observeSigner(deps, readings, consortium, signer, nodes));
+  const signers = await mapConcurrently(own(HSMSIGNERS), (signer) =>
+    observeSigner(deps, readings, consortium, signer, nodes),
+  );
   return {
     now: deps.now(),
     consortium: { kind: 'Consortium', namespace: '', name, declared: consortium },
@@ -93,17 +95,27 @@ function leavingPods(
 }
 
 /** Reads a pod from the cache, which a watch keeps current. While a pod is being replaced, its last reading is used. */
-function seePod(deps: ObserveDeps, readings: Readings, namespace: string, name: string): Promise<Reading<PodSeen>> {
-  return readings.look(`pod ${namespace}/${name}`, async () => {
+function observePod(
+  deps: ObserveDeps,
+  readings: Readings,
+  namespace: string,
+  name: string,
+): Promise<Reading<PodObservation>> {
+  return readings.read(`pod ${namespace}/${name}`, async () => {
     const pod = deps.informers.of(PODS).get({ namespace, name });
     if (pod === undefined) throw new Error(`pod ${name} does not exist`);
-    return podSeen(pod);
+    return podObservation(pod);
   });
 }
 
-function targetOf(deps: ObserveDeps, namespace: string, service: string, pod: PodSeen): DoorTarget | undefined {
-  const authority = deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-  const caBundle = authority?.data?.['ca.crt'];
+function targetOf(
+  deps: ObserveDeps,
+  namespace: string,
+  service: string,
+  pod: PodObservation,
+): GatewayTarget | undefined {
+  const ca = deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
+  const caBundle = ca?.data?.['ca.crt'];
   if (caBundle === undefined || pod.address === undefined) return undefined;
   return { address: pod.address, servername: `${service}.${namespace}.svc`, caBundle };
 }
@@ -111,41 +123,41 @@ function targetOf(deps: ObserveDeps, namespace: string, service: string, pod: Po
 async function observeNode(
   deps: ObserveDeps,
   readings: Readings,
-  reaches: Pick<Reaches, 'of'>,
+  probeResults: Pick<ProbeResults, 'of'>,
   declared: QuorumNode,
-): Promise<NodeSeen> {
+): Promise<NodeObservation> {
   const { name, namespace = '' } = declared.metadata;
   const base = { kind: 'QuorumNode', namespace, name, organization: declared.spec.organization, declared } as const;
-  const pod = await seePod(deps, readings, namespace, podName(name));
+  const pod = await observePod(deps, readings, namespace, podName(name));
   if ('error' in pod) return { ...base, pod };
   const target = targetOf(deps, namespace, name, pod.value);
-  const [door, volumes] = await Promise.all([
-    target === undefined ? { name } : askDoor(deps.doors, readings, { name, pod: pod.value.uid, target }),
+  const [gateway, volumes] = await Promise.all([
+    target === undefined ? { name } : queryGateway(deps.gateways, readings, { name, pod: pod.value.uid, target }),
     observeVolumes(deps, readings, namespace, pod.value),
   ]);
-  return { ...base, ...door, pod, volumes, ...reaches.of(pod.value.uid) };
+  return { ...base, ...gateway, pod, volumes, ...probeResults.of(pod.value.uid) };
 }
 
 async function observeTessera(
   deps: ObserveDeps,
   readings: Readings,
-  reaches: Pick<Reaches, 'of'>,
+  probeResults: Pick<ProbeResults, 'of'>,
   consortium: Consortium,
   declared: TesseraNode,
-): Promise<TesseraSeen> {
+): Promise<TesseraObservation> {
   const { name, namespace = '' } = declared.metadata;
   const { organization, segment } = declared.spec;
-  const keys = await observeManagerKeys(deps, readings, declared);
+  const keys = await observeTesseraKeys(deps, readings, declared);
   const own = {
     // A backup covers only its own namespace.
     ...(segment === 'Namespace' ? { backups: await observeBackups(deps, readings, namespace, organization) } : {}),
     ...(await observeDatabase(deps, readings, consortium, declared)),
     ...(await observeCredentials(deps, readings, declared)),
     keys,
-    leftKeys: await observeLeftKeys(deps, readings, declared, keys),
+    leftKeys: await observeLeftoverKeys(deps, readings, declared, keys),
   };
-  const pods = await eachOf(managerPods(deps, declared), (pod, index) =>
-    observeManagerPod(deps, readings, reaches, { namespace, name, pod, asked: index < MOST_PODS }),
+  const pods = await mapConcurrently(tesseraPodNames(deps, declared), (pod, index) =>
+    observeTesseraPod(deps, readings, probeResults, { namespace, name, pod, queried: index < MAX_PODS }),
   );
   return { kind: 'TesseraNode', namespace, name, organization, declared, pods, ...own };
 }
@@ -154,10 +166,10 @@ async function observeTessera(
  * Maximum number of a Tessera's pods whose sidecars are queried: two replicas and two replacements. Further pods count
  * as not observed.
  */
-const MOST_PODS = 4;
+const MAX_PODS = 4;
 
 /** Names the pods that a Tessera should have, and any other running ones, such as a surge pod during a restart. */
-function managerPods(
+function tesseraPodNames(
   { informers }: Pick<ObserveDeps, 'informers'>,
   { metadata: { name, namespace }, spec }: TesseraNode,
 ): string[] {
@@ -175,22 +187,22 @@ function managerPods(
   return [...new Set([...declared, ...running.sort()])];
 }
 
-async function observeManagerPod(
+async function observeTesseraPod(
   deps: ObserveDeps,
   readings: Readings,
-  reaches: Pick<Reaches, 'of'>,
-  of: { readonly namespace: string; readonly name: string; readonly pod: string; readonly asked: boolean },
-): Promise<ManagerPodSeen> {
+  probeResults: Pick<ProbeResults, 'of'>,
+  of: { readonly namespace: string; readonly name: string; readonly pod: string; readonly queried: boolean },
+): Promise<TesseraPodObservation> {
   const { namespace, name } = of;
-  const pod = await seePod(deps, readings, namespace, of.pod);
-  if ('error' in pod || !of.asked) return { name: of.pod, pod };
+  const pod = await observePod(deps, readings, namespace, of.pod);
+  if ('error' in pod || !of.queried) return { name: of.pod, pod };
   const { uid } = pod.value;
   const target = targetOf(deps, namespace, name, pod.value);
-  const [companion, volumes] = await Promise.all([
-    target === undefined ? {} : askCompanion(deps.doors, readings, { name, pod: uid, target }),
+  const [tesseraSidecar, volumes] = await Promise.all([
+    target === undefined ? {} : queryTesseraSidecar(deps.gateways, readings, { name, pod: uid, target }),
     observeVolumes(deps, readings, namespace, pod.value),
   ]);
-  return { name: of.pod, pod, ...companion, volumes, ...reaches.of(uid) };
+  return { name: of.pod, pod, ...tesseraSidecar, volumes, ...probeResults.of(uid) };
 }
 
 /** Observes a signer. Its gateways are those of the nodes that refer to it, or its own pods. */
@@ -199,8 +211,8 @@ async function observeSigner(
   readings: Readings,
   consortium: Consortium,
   declared: HsmSigner,
-  nodes: readonly NodeSeen[],
-): Promise<SignerSeen> {
+  nodes: readonly NodeObservation[],
+): Promise<SignerObservation> {
   const { name, namespace = '' } = declared.metadata;
   const beside = nodes.filter((node) => node.namespace === namespace && node.declared.spec.signerRef?.name === name);
   const pods = deps.informers
@@ -212,16 +224,16 @@ async function observeSigner(
         pod.metadata.labels[labels.component] === 'signer' &&
         !hasEnded(pod),
     )
-    .map(podSeen);
-  const alone = await eachOf(pods, async (pod): Promise<DoorSeen> => {
+    .map(podObservation);
+  const alone = await mapConcurrently(pods, async (pod): Promise<GatewayObservation> => {
     const target = targetOf(deps, namespace, name, pod);
-    const seen = { name: pod.name, pod: { at: deps.now(), value: pod } };
-    if (target === undefined) return seen;
-    return { ...seen, ...(await askDoor(deps.doors, readings, { name: pod.name, pod: pod.uid, target })) };
+    const observed = { name: pod.name, pod: { at: deps.now(), value: pod } };
+    if (target === undefined) return observed;
+    return { ...observed, ...(await queryGateway(deps.gateways, readings, { name: pod.name, pod: pod.uid, target })) };
   });
   const provision = declared.spec.database.provision !== undefined;
   const databasePod = provision
-    ? await seePod(deps, readings, namespace, podName(objectNames.postgres(name)))
+    ? await observePod(deps, readings, namespace, podName(objectNames.postgres(name)))
     : undefined;
   return {
     kind: 'HsmSigner',
@@ -243,7 +255,7 @@ async function observeOrganization(
   readings: Readings,
   consortium: Consortium,
   declared: Consortium['spec']['organizations'][number],
-): Promise<OrganizationSeen> {
+): Promise<OrganizationObservation> {
   const { name } = declared;
   const base = { kind: 'Organization', namespace: '', name, organization: name, declared } as const;
   if (!declared.hosted) return base;

@@ -6,8 +6,8 @@ import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import { KEY_LABEL } from '../../../domain/tessera/key-names.ts';
 import { generateTesseraKey } from '../../../domain/tessera/keys.ts';
-import type { KeySeen } from '../observations.ts';
-import { holdsLeftKey, observeLeftKeys } from './left-keys.ts';
+import type { KeyObservation } from '../observations.ts';
+import { holdsLeftoverKey, observeLeftoverKeys } from './left-keys.ts';
 import { Readings } from './readings.ts';
 
 const key = generateTesseraKey();
@@ -15,8 +15,8 @@ const privateKey = key.privateKey.toString('base64');
 const sealed = { name: 'first', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
 const plain = { name: 'first', secretRef: { name: 'alpha-tessera-key' } };
 const holds = (object: Secret | ConfigMap, declared: object, publicKey = key.publicKey) =>
-  holdsLeftKey(object, tesseraNode({ keys: [declared] }), keysOf(publicKey));
-const keysOf = (publicKey: string): KeySeen[] => [{ name: 'first', publicKey }];
+  holdsLeftoverKey(object, tesseraNode({ keys: [declared] }), keysOf(publicKey));
+const keysOf = (publicKey: string): KeyObservation[] => [{ name: 'first', publicKey }];
 
 const encoded = (data: Record<string, string>) =>
   Object.fromEntries(Object.entries(data).map(([name, text]) => [name, Buffer.from(text).toString('base64')]));
@@ -56,8 +56,13 @@ it("finds a removed key in the operator's own Secret by the public key stored wi
 
 it('reports a leftover key by object name only', async () => {
   const listAll = async ({ kind }: { kind: string }) => ({ items: kind === 'Secret' ? [secret({ privateKey })] : [] });
-  const observe = (keys: Reading<readonly KeySeen[]>) =>
-    observeLeftKeys({ client: { listAll } as never }, new Readings(() => NOW), tesseraNode({ keys: [sealed] }), keys);
+  const observe = (keys: Reading<readonly KeyObservation[]>) =>
+    observeLeftoverKeys(
+      { client: { listAll } as never },
+      new Readings(() => NOW),
+      tesseraNode({ keys: [sealed] }),
+      keys,
+    );
   expect(await observe({ at: NOW, value: keysOf(key.publicKey) })).toEqual({ at: NOW, value: ['Secret held'] });
   expect(await observe({ at: NOW, error: 'refused' })).toEqual({ at: NOW, error: 'refused' });
 });

@@ -7,11 +7,11 @@ import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { generationOf, KEY_LABEL } from '../../../domain/tessera/key-names.ts';
 import { publicKeyOf } from '../../../domain/tessera/keys.ts';
-import type { Declared, KeySeen } from '../observations.ts';
+import type { Declared, KeyObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
 /** Minimum interval between listings of all Secrets in a namespace: once per round, however often pods change. */
-const EVERY_SECONDS = 15;
+const INTERVAL_SECONDS = 15;
 
 /** Matches 32 bytes in base64. */
 const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
@@ -21,14 +21,14 @@ const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
  * lists. Searches the whole namespace, and returns only object names.
  * @param keys the keys that the Tessera should serve
  */
-export function observeLeftKeys(
+export function observeLeftoverKeys(
   { client }: Pick<ControllerDeps, 'client'>,
   readings: Readings,
   tessera: Declared<TesseraNode>,
-  keys: Reading<readonly KeySeen[]>,
+  keys: Reading<readonly KeyObservation[]>,
 ): Promise<Reading<readonly string[]>> {
   const { name, namespace = '' } = tessera.metadata;
-  return readings.atMost(`left keys ${namespace}/${name}`, EVERY_SECONDS, async () => {
+  return readings.readCached(`left keys ${namespace}/${name}`, INTERVAL_SECONDS, async () => {
     if ('error' in keys) throw new Error(keys.error);
     const lists = await Promise.all([
       client.listAll(SECRETS, { namespace }),
@@ -36,16 +36,16 @@ export function observeLeftKeys(
     ]);
     return lists.flatMap(({ items }) =>
       items
-        .filter((one) => holdsLeftKey(one, tessera, keys.value))
+        .filter((one) => holdsLeftoverKey(one, tessera, keys.value))
         .map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     );
   });
 }
 
-export function holdsLeftKey(
+export function holdsLeftoverKey(
   object: Secret | ConfigMap,
   { metadata, spec }: Declared<TesseraNode>,
-  keys: readonly KeySeen[],
+  keys: readonly KeyObservation[],
 ): boolean {
   const plain = new Set(spec.keys.flatMap((key) => (key.secretRef ? [key.name] : [])));
   const isElsewhere = (lineage: string) => !plain.has(lineage);

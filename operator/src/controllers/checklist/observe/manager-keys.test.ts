@@ -5,7 +5,7 @@ import { PUBLIC_KEY, tesseraNode } from '../../../../test/tessera-node/testing.t
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { KEY_LABEL } from '../../../domain/tessera/key-names.ts';
 import { generateTesseraKey } from '../../../domain/tessera/keys.ts';
-import { observeManagerKeys } from './manager-keys.ts';
+import { observeTesseraKeys } from './manager-keys.ts';
 import { Readings } from './readings.ts';
 
 const plain = { name: 'plain', secretRef: { name: 'plain-key', generate: true } };
@@ -53,7 +53,7 @@ it('takes key ages from their Secrets and not from the status, newest first, wit
     { name: 'vault', publicKey: PUBLIC_KEY, createdAt: '2026-05-01T00:00:00Z', current: true },
   ];
   const tessera = Object.assign(tesseraNode({ keys: [plain, vault] }), { status: { keys: remembered } });
-  expect(await observeManagerKeys(deps as never, new Readings(() => NOW), tessera as never)).toEqual({
+  expect(await observeTesseraKeys(deps as never, new Readings(() => NOW), tessera as never)).toEqual({
     at: NOW,
     value: [
       { name: 'plain-g3', publicKey: third.publicKey, createdAt: '2026-01-01T00:00:00Z' },

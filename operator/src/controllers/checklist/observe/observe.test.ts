@@ -1,13 +1,13 @@
 import type { PersistentVolume, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { goodWorld, NOW } from '../../../../test/checklist/testing.ts';
-import { metricsSeen } from './metrics-text.ts';
-import { targetsOf, told, vaultsOf } from './outsider.ts';
-import { OUTSIDER_OF, outsiderJob } from './outsider-job.ts';
-import { podSeen } from './pods.ts';
+import { NOW, passingObservations } from '../../../../test/checklist/testing.ts';
+import { parseMetrics } from './metrics-text.ts';
+import { findingsByPod, targetsOf, vaultsOf } from './outsider.ts';
+import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './outsider-job.ts';
+import { podObservation } from './pods.ts';
 import { forbidden, permitted } from './reaches.ts';
-import { volumeSeen } from './volumes.ts';
+import { volumeObservation } from './volumes.ts';
 
 const metadata = { name: 'x', namespace: 'ns' };
 
@@ -53,14 +53,14 @@ describe('a pod observation', () => {
     const times = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
     const told = (status: string) => {
       const conditions = [{ type: 'Ready', status, lastTransitionTime: readyAt }];
-      return podSeen({ ...pod, metadata: times, status: { conditions } });
+      return podObservation({ ...pod, metadata: times, status: { conditions } });
     };
     expect(told('True')).toMatchObject({ createdAt, readyAt, endsAt });
     expect(told('False').readyAt).toBeUndefined();
   });
 
   it('includes sidecars, debug containers, Secrets, PVCs and mounts', () => {
-    expect(podSeen(pod)).toMatchObject({
+    expect(podObservation(pod)).toMatchObject({
       kubeNode: 'machine',
       address: '10.0.0.1',
       qosClass: 'Guaranteed',
@@ -83,7 +83,7 @@ describe('a pod observation', () => {
 it('keeps only the metric series that controls use', () => {
   const text =
     '# HELP x y\nquorum_node_block 7\nquorum_ledger_blocks_total{validator="a b"} 3\nquorum_door_in_flight 1\nchain_head_block 7\nquorum_node_blocks NaN\n';
-  expect([...metricsSeen(text)]).toEqual([
+  expect([...parseMetrics(text)]).toEqual([
     ['quorum_node_block', 7],
     ['quorum_ledger_blocks_total{validator="a b"}', 3],
   ]);
@@ -99,27 +99,27 @@ it("reads a volume's region, host or zone from its node affinity", () => {
         },
       },
     });
-  expect(volumeSeen('c', affinity('topology.kubernetes.io/region'))).toMatchObject({
+  expect(volumeObservation('c', affinity('topology.kubernetes.io/region'))).toMatchObject({
     regions: ['v'],
     kubeNodes: [],
   });
-  expect(volumeSeen('c', affinity('kubernetes.io/hostname'))).toMatchObject({
+  expect(volumeObservation('c', affinity('kubernetes.io/hostname'))).toMatchObject({
     regions: [],
     kubeNodes: ['v'],
   });
   // Cloud drivers use their own zone label.
-  expect(volumeSeen('c', affinity('topology.gke.io/zone'))).toMatchObject({
+  expect(volumeObservation('c', affinity('topology.gke.io/zone'))).toMatchObject({
     regions: [],
     kubeNodes: [],
     zones: ['v'],
   });
-  expect(volumeSeen('c', undefined)).toEqual({ claim: 'c', regions: [], kubeNodes: [] });
+  expect(volumeObservation('c', undefined)).toEqual({ claim: 'c', regions: [], kubeNodes: [] });
 });
 
 describe('connection probes', () => {
   it("forbid the API server, the cloud metadata service and other organizations' gateways", () => {
-    const world = goodWorld();
-    expect(forbidden(world.tesseras[0]!, world, '10.96.0.1').map(({ what }) => what)).toEqual([
+    const observations = passingObservations();
+    expect(forbidden(observations.tesseras[0]!, observations, '10.96.0.1').map(({ what }) => what)).toEqual([
       'API server',
       'cloud metadata service',
       'gateway of bravo-validator',
@@ -128,39 +128,39 @@ describe('connection probes', () => {
   });
 
   it('allow a node to reach its Tessera, and Tessera to reach the gateways that unseal its keys', () => {
-    const world = goodWorld();
+    const observations = passingObservations();
     const told = (subject: Parameters<typeof permitted>[0]) =>
-      permitted(subject, world).map(({ what, port, listed }) => `${what} ${port} ${listed}`);
-    expect(told(world.nodes[0]!)).toEqual(['Q2T of alpha-tessera 9101 true']);
-    expect(told(world.tesseras[0]!)).toEqual(['ops of alpha-validator 9443 true']);
-    expect(told(world.nodes[1]!)).toEqual([]);
+      permitted(subject, observations).map(({ what, port, listed }) => `${what} ${port} ${listed}`);
+    expect(told(observations.nodes[0]!)).toEqual(['Q2T of alpha-tessera 9101 true']);
+    expect(told(observations.tesseras[0]!)).toEqual(['ops of alpha-validator 9443 true']);
+    expect(told(observations.nodes[1]!)).toEqual([]);
   });
 
   it('test ingress to both pods of a Tessera, but egress to only one', () => {
-    const world = goodWorld();
-    const [tessera] = world.tesseras;
+    const observations = passingObservations();
+    const [tessera] = observations.tesseras;
     const second = structuredClone(tessera!.pods[0]!);
     Object.assign((second.pod as unknown as { value: object }).value, { uid: 'second', address: '10.0.0.2' });
-    const twice = { ...world, tesseras: [{ ...tessera!, pods: [...tessera!.pods, second] }] };
+    const twice = { ...observations, tesseras: [{ ...tessera!, pods: [...tessera!.pods, second] }] };
     expect(targetsOf(twice).filter(({ pod }) => pod === 'second')).toHaveLength(2);
-    const managers = forbidden(world.nodes[1]!, twice, undefined).filter(({ what }) => what.startsWith('Q2T'));
-    expect(managers).toHaveLength(1);
+    const tesseras = forbidden(observations.nodes[1]!, twice, undefined).filter(({ what }) => what.startsWith('Q2T'));
+    expect(tesseras).toHaveLength(1);
   });
 
   it('skip the ingress of a pod that is starting', () => {
-    const world = structuredClone(goodWorld());
-    const [{ pod }] = world.tesseras[0]!.pods as unknown as [{ pod: { value: object } }];
-    const tried = () => targetsOf(world).some((target) => target.pod === 'uid-alpha-tessera');
+    const observations = structuredClone(passingObservations());
+    const [{ pod }] = observations.tesseras[0]!.pods as unknown as [{ pod: { value: object } }];
+    const tried = () => targetsOf(observations).some((target) => target.pod === 'uid-alpha-tessera');
     expect(tried()).toBe(true);
     Object.assign(pod.value, { createdAt: NOW.toISOString() });
     expect(tried()).toBe(false);
   });
 
   it('test every port of every pod, after a control connection', () => {
-    const targets = targetsOf(goodWorld());
+    const targets = targetsOf(passingObservations());
     expect(targets.filter(({ pod }) => pod === 'uid-alpha-tessera').map(({ port }) => port)).toEqual([9000, 9101]);
     const all = [{ what: 'API server', address: '10.96.0.1', port: 443 }, ...targets];
-    const found = told(all, { open: [0, 1], closed: [2] }, 'a pod', NOW).get('uid-alpha-validator');
+    const found = findingsByPod(all, { open: [0, 1], closed: [2] }, 'a pod', NOW).get('uid-alpha-validator');
     expect(found).toMatchObject({
       value: {
         control: { outcome: 'open' },
@@ -170,11 +170,11 @@ describe('connection probes', () => {
   });
 
   it('test a vault at its resolved addresses and report it by name', async () => {
-    const world = structuredClone(goodWorld());
+    const observations = structuredClone(passingObservations());
     const vault = (url: string) => ({ name: 'k', vault: { hashicorp: { url, secretEngine: 'e', secretName: 's' } } });
     const urls = ['https://vault.example:8200', 'https://10.9.9.9', 'https://[fd00::1]:8200', 'https://nobody.example'];
-    Object.assign(world.tesseras[0]!.declared.spec, { keys: urls.map(vault) });
-    const targets = await vaultsOf(world, async (name) => {
+    Object.assign(observations.tesseras[0]!.declared.spec, { keys: urls.map(vault) });
+    const targets = await vaultsOf(observations, async (name) => {
       if (name !== 'vault.example') throw new Error('ENOTFOUND');
       return ['10.1.1.1', '10.1.1.2', '10.1.1.3'].map((address) => ({ address }));
     });
@@ -185,7 +185,7 @@ describe('connection probes', () => {
       '[fd00::1] fd00::1 8200',
     ]);
     const all = [{ what: 'API server', address: '10.96.0.1', port: 443 }, ...targets];
-    expect(told(all, { open: [0, 2], closed: [] }, 'a pod', NOW).get('uid-alpha-tessera')).toMatchObject({
+    expect(findingsByPod(all, { open: [0, 2], closed: [] }, 'a pod', NOW).get('uid-alpha-tessera')).toMatchObject({
       value: {
         tries: [{ target: 'vault.example', outcome: 'filtered' }, { target: 'vault.example', outcome: 'open' }, {}, {}],
       },
@@ -193,7 +193,7 @@ describe('connection probes', () => {
   });
 
   it('run in a restricted, time-limited pod without the consortium label', () => {
-    const job = outsiderJob({
+    const job = ingressProbeJob({
       name: 'j',
       namespace: 'system',
       image: 'i',
@@ -201,7 +201,7 @@ describe('connection probes', () => {
       targets: [{ address: '10.0.0.1', port: 8443 }],
     });
     const { spec, metadata: template } = job.spec.template;
-    expect(template!.labels).toMatchObject({ [OUTSIDER_OF]: 'demo' });
+    expect(template!.labels).toMatchObject({ [PROBED_CONSORTIUM_LABEL]: 'demo' });
     expect(template!.labels).not.toHaveProperty('quorum-operator.io/consortium');
     expect(job.spec).toMatchObject({ backoffLimit: 0, activeDeadlineSeconds: 240, ttlSecondsAfterFinished: 120 });
     expect(spec).toMatchObject({ automountServiceAccountToken: false, restartPolicy: 'Never' });

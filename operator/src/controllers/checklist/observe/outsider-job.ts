@@ -2,11 +2,11 @@ import { GROUP, labels, MANAGED_BY, uids } from '@quorum-operator/common/base/na
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { containerSecurityContext, podDefaults } from '../../../domain/workload/security.ts';
 
-export const OUTSIDER = 'quorum-outsider';
+export const INGRESS_PROBE_NAME = 'quorum-outsider';
 /** Label for the consortium that is probed. The probe pod must not have the consortium's own label. */
-export const OUTSIDER_OF = `${GROUP}/outsider-of`;
+export const PROBED_CONSORTIUM_LABEL = `${GROUP}/outsider-of`;
 
-export interface OutsiderPlan {
+export interface IngressProbePlan {
   readonly name: string;
   readonly namespace: string;
   readonly image: string;
@@ -18,8 +18,12 @@ export interface OutsiderPlan {
  * Builds the ingress probe Job. Its pod runs in the operator's namespace and no policy lists it, so any pod can reach
  * what it reaches. It is as restricted as ledger pods, has no service account token, and exits within four minutes.
  */
-export function outsiderJob({ name, namespace, image, consortium, targets }: OutsiderPlan): Job {
-  const own = { [labels.managedBy]: MANAGED_BY, [labels.name]: OUTSIDER, [OUTSIDER_OF]: consortium };
+export function ingressProbeJob({ name, namespace, image, consortium, targets }: IngressProbePlan): Job {
+  const own = {
+    [labels.managedBy]: MANAGED_BY,
+    [labels.name]: INGRESS_PROBE_NAME,
+    [PROBED_CONSORTIUM_LABEL]: consortium,
+  };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',

@@ -1,27 +1,27 @@
 import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { expect, it } from 'vitest';
-import { goodWorld, NOW } from '../../../../test/checklist/testing.ts';
-import { AGE } from '../control.ts';
-import type { NodeSeen, Seen } from '../observations.ts';
-import { Outsider } from './outsider.ts';
+import { NOW, passingObservations } from '../../../../test/checklist/testing.ts';
+import { MAX_AGE } from '../control.ts';
+import type { NodeObservation, Observations } from '../observations.ts';
+import { IngressProbe } from './outsider.ts';
 
 /** Builds a consortium with `size` nodes and one Tessera with a vault key. The Tessera is probed last. */
-function networkOf(size: number): Seen {
-  const world = structuredClone(goodWorld());
-  const { pod } = world.nodes[0] as NodeSeen & { pod: { value: object } };
+function networkOf(size: number): Observations {
+  const observations = structuredClone(passingObservations());
+  const { pod } = observations.nodes[0] as NodeObservation & { pod: { value: object } };
   const nodes = Array.from({ length: size }, (_, index) => ({
-    ...world.nodes[0]!,
+    ...observations.nodes[0]!,
     name: `node-${index}`,
     pod: { at: NOW, value: { ...pod.value, uid: `uid-${index}`, address: `10.1.${index >> 8}.${index & 255}` } },
   }));
   const vault = { hashicorp: { url: 'https://10.9.9.9:8200', secretEngine: 'e', secretName: 's' } };
-  Object.assign(world.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault }] });
-  return { ...world, nodes: nodes as NodeSeen[] };
+  Object.assign(observations.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault }] });
+  return { ...observations, nodes: nodes as NodeObservation[] };
 }
 
 /** Drives the probe in rounds 20 s apart. A Job has its result two rounds after it starts. */
-function turnsOf(seen: Seen) {
+function turnsOf(observed: Observations) {
   let now = NOW.getTime();
   let generation = 1;
   let began = 0;
@@ -44,16 +44,16 @@ function turnsOf(seen: Seen) {
     },
   };
   const config = { namespace: 'system', sidecarImage: 'i' };
-  const ingressProbe = new Outsider({ client, config, now: () => new Date(now) } as never, 0);
+  const ingressProbe = new IngressProbe({ client, config, now: () => new Date(now) } as never, 0);
   return {
     jobs,
     known,
     changePolicy: () => {
       generation += 1;
     },
-    turn: async () => {
+    advance: async () => {
       now += 20_000;
-      for (const [uid, reading] of await ingressProbe.turn(seen, ['demo-alpha'])) {
+      for (const [uid, reading] of await ingressProbe.advance(observed, ['demo-alpha'])) {
         if ('error' in reading) throw new Error(reading.error);
         known.set(uid, { at: now, ports: reading.value.tries.map(({ port }) => port) });
       }
@@ -64,47 +64,47 @@ function turnsOf(seen: Seen) {
 
 it('probes a small network with one Job, every ten minutes and immediately after a policy change', async () => {
   const network = turnsOf(networkOf(4));
-  for (let turn = 0; turn < 29; turn += 1) await network.turn();
+  for (let turn = 0; turn < 29; turn += 1) await network.advance();
   expect(network.jobs).toHaveLength(1);
   expect(network.known.size).toBe(5);
-  for (let turn = 0; turn < 5; turn += 1) await network.turn();
+  for (let turn = 0; turn < 5; turn += 1) await network.advance();
   expect(network.jobs).toHaveLength(2);
   network.changePolicy();
-  await network.turn();
+  await network.advance();
   expect(network.jobs).toHaveLength(3);
 });
 
 it('probes every pod and vault of a large network before any result expires', async () => {
   const network = turnsOf(networkOf(1_000));
-  while (network.known.size < 1_001 && network.jobs.length < 20) await network.turn();
+  while (network.known.size < 1_001 && network.jobs.length < 20) await network.advance();
   expect(network.jobs).toHaveLength(8);
   expect(Math.max(...network.jobs)).toBeLessThanOrEqual(400);
   expect(network.known.get('uid-alpha-tessera')?.ports).toEqual([9000, 9101, 8200]);
   let oldest = 0;
   for (let turn = 0; turn < 180; turn += 1) {
-    await network.turn();
+    await network.advance();
     // Policies keep changing.
     if (turn % 10 === 0) network.changePolicy();
     oldest = Math.max(oldest, network.oldest());
   }
-  expect(oldest).toBeLessThan(AGE.ingressProbe);
+  expect(oldest).toBeLessThan(MAX_AGE.ingressProbe);
 });
 
 it('watches the NetworkPolicies in the namespace of an in-cluster vault', async () => {
-  const seen = networkOf(1);
+  const observed = networkOf(1);
   const hashicorp = { url: 'https://vault-0.vault.secrets.svc:8200', secretEngine: 'e', secretName: 's' };
-  Object.assign(seen.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault: { hashicorp } }] });
-  const looked: (string | undefined)[] = [];
+  Object.assign(observed.tesseras[0]!.declared.spec, { keys: [{ name: 'k', vault: { hashicorp } }] });
+  const listedNamespaces: (string | undefined)[] = [];
   const client = {
     create: async () => undefined,
     list: async (type: ResourceType, { namespace }: { namespace?: string }) => {
-      if (type === NETWORKPOLICIES) looked.push(namespace);
+      if (type === NETWORKPOLICIES) listedNamespaces.push(namespace);
       return { items: [] };
     },
   };
   const config = { namespace: 'system', sidecarImage: 'i' };
-  await new Outsider({ client, config, now: () => NOW } as never, 0).turn(seen, ['demo-alpha']);
-  expect(looked).toEqual(['demo-alpha', 'secrets']);
+  await new IngressProbe({ client, config, now: () => NOW } as never, 0).advance(observed, ['demo-alpha']);
+  expect(listedNamespaces).toEqual(['demo-alpha', 'secrets']);
 });
 
 it("returns a quick Job's result in the same round, and reports a slow Job as running", async () => {
@@ -125,11 +125,11 @@ it("returns a quick Job's result in the same round, and reports a slow Job as ru
           },
   };
   const config = { namespace: 'system', sidecarImage: 'i' };
-  const ingressProbe = new Outsider({ client, config, now: () => NOW } as never, 50);
-  expect((await ingressProbe.turn(goodWorld(), ['demo-alpha'])).size).toBeGreaterThan(0);
-  expect(ingressProbe.isTrying('demo')).toBe(false);
+  const ingressProbe = new IngressProbe({ client, config, now: () => NOW } as never, 50);
+  expect((await ingressProbe.advance(passingObservations(), ['demo-alpha'])).size).toBeGreaterThan(0);
+  expect(ingressProbe.isRunning('demo')).toBe(false);
   message = undefined;
-  const slow = new Outsider({ client, config, now: () => NOW } as never, 50);
-  expect((await slow.turn(goodWorld(), ['demo-alpha'])).size).toBe(0);
-  expect(slow.isTrying('demo')).toBe(true);
+  const slow = new IngressProbe({ client, config, now: () => NOW } as never, 50);
+  expect((await slow.advance(passingObservations(), ['demo-alpha'])).size).toBe(0);
+  expect(slow.isRunning('demo')).toBe(true);
 });

@@ -2,68 +2,75 @@ import { createHash } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
-import type { OutsiderFindings } from '@quorum-operator/common/contracts/evidence.ts';
+import type { IngressProbeFindings } from '@quorum-operator/common/contracts/evidence.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
-import type { NodeSeen, OutsiderSeen, Reach, ReachSeen, Seen, TesseraSeen } from '../observations.ts';
-import { OUTSIDER, OUTSIDER_OF, outsiderJob } from './outsider-job.ts';
+import type {
+  ConnectionObservation,
+  ConnectionOutcome,
+  IngressProbeObservation,
+  NodeObservation,
+  Observations,
+  TesseraObservation,
+} from '../observations.ts';
+import { INGRESS_PROBE_NAME, ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './outsider-job.ts';
 import { type Target, withPods } from './reaches.ts';
 
 /** Maximum number of connections per Job. */
-const MOST_TARGETS = 400;
+const MAX_TARGETS = 400;
 /** Maximum number of addresses probed per host name. */
-const MOST_ADDRESSES = 2;
+const MAX_ADDRESSES = 2;
 /** Interval between probes when nothing changes. */
-const EVERY_SECONDS = 600;
+const INTERVAL_SECONDS = 600;
 /** Minimum interval between two Jobs, however often policies change. */
-const REST_SECONDS = 20;
+const MIN_INTERVAL_SECONDS = 20;
 /**
  * Consortium annotation. Any new value triggers an immediate probe, for use after a change that the operator cannot
  * see.
  */
-export const TRY_ANNOTATION = `${GROUP}/try-connections`;
+export const PROBE_REQUEST_ANNOTATION = `${GROUP}/try-connections`;
 /**
  * Time that a round waits for the Job it started, so that a policy change has its verdict within a minute. A longer
  * wait would let the round's other observations expire.
  */
 const WAIT_MS = 15_000;
 /** A Job without a result after this time has failed. */
-const PATIENCE_SECONDS = 270;
+const TIMEOUT_SECONDS = 270;
 
 type Deps = Pick<ControllerDeps, 'client' | 'config' | 'now'>;
 
 type PodTarget = Target & { readonly pod: string };
 
-interface Try {
+interface RunningProbe {
   readonly job: string;
   readonly at: number;
   readonly targets: readonly (Target & { readonly pod?: string })[];
 }
 
 /** Time of a pod's last probe, and the hash of its network configuration at that time. */
-interface Tried {
+interface LastProbe {
   readonly at: number;
   readonly network: string;
 }
 
 interface State {
-  running?: Try | undefined;
+  running?: RunningProbe | undefined;
   /** Start time of the last Job. */
   began?: number | undefined;
   /** By pod UID. */
-  tried: ReadonlyMap<string, Tried>;
+  tried: ReadonlyMap<string, LastProbe>;
 }
 
 /**
  * Probes ingress from an unlisted pod, with one Job at a time per consortium. If one Job cannot cover all pods, the
  * least recently probed go first.
  */
-export class Outsider {
+export class IngressProbe {
   readonly #deps: Deps;
   readonly #states = new Map<string, State>();
   readonly #waitMs: number;
@@ -78,28 +85,28 @@ export class Outsider {
    * @param changedAt last change in policy enforcement, in Unix milliseconds; pods probed earlier are due
    * @returns findings by pod UID, dated when their Job began
    */
-  async turn(
-    seen: Seen,
+  async advance(
+    observed: Observations,
     namespaces: readonly string[],
     changedAt = 0,
-  ): Promise<ReadonlyMap<string, Reading<OutsiderSeen>>> {
-    const consortium = seen.consortium.name;
+  ): Promise<ReadonlyMap<string, Reading<IngressProbeObservation>>> {
+    const consortium = observed.consortium.name;
     const state: State = this.#states.get(consortium) ?? { tried: new Map() };
     this.#states.set(consortium, state);
     const found = state.running && (await this.#collect(consortium, state.running));
     if (state.running !== undefined && found === undefined) return new Map();
     state.running = undefined;
     try {
-      await this.#start(seen, namespaces, state, changedAt);
+      await this.#start(observed, namespaces, state, changedAt);
     } catch (error) {
       if (found === undefined) throw error;
       // Return the collected result anyway. The next round retries and reports the error.
     }
-    return new Map([...(found ?? []), ...(await this.#soon(consortium, state))]);
+    return new Map([...(found ?? []), ...(await this.#awaitResult(consortium, state))]);
   }
 
   /** Waits briefly for the result of the Job that has just started. */
-  async #soon(consortium: string, state: State): Promise<ReadonlyMap<string, Reading<OutsiderSeen>>> {
+  async #awaitResult(consortium: string, state: State): Promise<ReadonlyMap<string, Reading<IngressProbeObservation>>> {
     const until = performance.now() + this.#waitMs;
     while (state.running !== undefined && performance.now() < until) {
       await sleep(Math.min(1_000, this.#waitMs));
@@ -113,7 +120,7 @@ export class Outsider {
   }
 
   /** Whether a Job is running whose result has not been collected. */
-  isTrying(consortium: string): boolean {
+  isRunning(consortium: string): boolean {
     return this.#states.get(consortium)?.running !== undefined;
   }
 
@@ -121,31 +128,32 @@ export class Outsider {
     this.#states.delete(consortium);
   }
 
-  async #start(seen: Seen, namespaces: readonly string[], state: State, changedAt: number): Promise<void> {
+  async #start(observed: Observations, namespaces: readonly string[], state: State, changedAt: number): Promise<void> {
     const now = this.#deps.now().getTime();
-    if (state.began !== undefined && state.began >= changedAt && now - state.began < REST_SECONDS * 1000) return;
-    const asked = seen.consortium.declared.metadata.annotations?.[TRY_ANNOTATION] ?? '';
-    const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(seen)])]);
-    const pods = Map.groupBy([...targetsOf(seen), ...(await vaultsOf(seen))], ({ pod }) => pod);
-    const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(asked, policies, own)]));
+    if (state.began !== undefined && state.began >= changedAt && now - state.began < MIN_INTERVAL_SECONDS * 1000)
+      return;
+    const requested = observed.consortium.declared.metadata.annotations?.[PROBE_REQUEST_ANNOTATION] ?? '';
+    const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(observed)])]);
+    const pods = Map.groupBy([...targetsOf(observed), ...(await vaultsOf(observed))], ({ pod }) => pod);
+    const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(requested, policies, own)]));
     // Forget pods that no longer exist.
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
     const next = dueFirst(networks, state.tried, now, changedAt);
     if (next === undefined) return;
     const targets = upTo(
-      MOST_TARGETS,
+      MAX_TARGETS,
       next.map((uid) => pods.get(uid)!),
     );
     const { client, config } = this.#deps;
     const all = [controlTarget(), ...targets];
-    const job = `${OUTSIDER}-${seen.consortium.name}-${now.toString(36)}`;
+    const job = `${INGRESS_PROBE_NAME}-${observed.consortium.name}-${now.toString(36)}`;
     const plan = {
       name: job,
       namespace: config.namespace,
       image: config.sidecarImage,
-      consortium: seen.consortium.name,
+      consortium: observed.consortium.name,
     };
-    const ingressProbe = withPodSettings(outsiderJob({ ...plan, targets: all }), config.podDefaults);
+    const ingressProbe = withPodSettings(ingressProbeJob({ ...plan, targets: all }), config.podDefaults);
     await client.create(JOBS, ingressProbe, { fieldManager: 'quorum-operator' });
     state.running = { job, at: now, targets: all };
     state.began = now;
@@ -168,14 +176,14 @@ export class Outsider {
 
   async #collect(
     consortium: string,
-    { job, at, targets }: Try,
-  ): Promise<ReadonlyMap<string, Reading<OutsiderSeen>> | undefined> {
+    { job, at, targets }: RunningProbe,
+  ): Promise<ReadonlyMap<string, Reading<IngressProbeObservation>> | undefined> {
     const { client, config, now } = this.#deps;
-    const labelSelector = `${labels.name}=${OUTSIDER},${OUTSIDER_OF}=${consortium},job-name=${job}`;
+    const labelSelector = `${labels.name}=${INGRESS_PROBE_NAME},${PROBED_CONSORTIUM_LABEL}=${consortium},job-name=${job}`;
     const { items } = await client.list(PODS, { namespace: config.namespace, labelSelector });
     const [pod] = items;
     const message = terminationMessage(pod);
-    const late = now().getTime() - at > PATIENCE_SECONDS * 1000;
+    const late = now().getTime() - at > TIMEOUT_SECONDS * 1000;
     if (message === undefined && !late) return undefined;
     await client.delete(JOBS, { namespace: config.namespace, name: job }, { propagationPolicy: 'Background' });
     const findings = message === undefined ? undefined : parseFindings(message);
@@ -183,16 +191,16 @@ export class Outsider {
       const why = `probe Job ${job} in namespace ${config.namespace} reported no result: ${podState(pod)}`;
       return new Map(targets.flatMap(({ pod: uid }) => (uid ? [[uid, { at: now(), error: why }] as const] : [])));
     }
-    return told(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, new Date(at));
+    return findingsByPod(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, new Date(at));
   }
 }
 
 /** Hashes the triggers for probing a pod again: the request annotation, the policies and the pod's targets. */
-function networkOf(asked: string, policies: string, targets: readonly Target[]): string {
+function networkOf(requested: string, policies: string, targets: readonly Target[]): string {
   // Use the host name, because a name with many addresses may resolve differently each time.
   const tried = new Set(targets.map(({ name, address, port }) => `${name ?? address} ${port}`));
   return createHash('sha256')
-    .update([asked, policies, ...tried].join('\n'))
+    .update([requested, policies, ...tried].join('\n'))
     .digest('hex');
 }
 
@@ -203,14 +211,14 @@ function networkOf(asked: string, policies: string, targets: readonly Target[]):
  */
 function dueFirst(
   networks: ReadonlyMap<string, string>,
-  tried: ReadonlyMap<string, Tried>,
+  tried: ReadonlyMap<string, LastProbe>,
   now: number,
   changedAt: number,
 ): string[] | undefined {
   const pods = [...networks].map(([uid, network]) => {
     const last = tried.get(uid);
     const at = last?.at ?? 0;
-    return { uid, at, due: last?.network !== network || at < changedAt || now - at >= EVERY_SECONDS * 1000 };
+    return { uid, at, due: last?.network !== network || at < changedAt || now - at >= INTERVAL_SECONDS * 1000 };
   });
   if (!pods.some(({ due }) => due)) return undefined;
   return pods.sort((a, b) => Number(b.due) - Number(a.due) || a.at - b.at).map(({ uid }) => uid);
@@ -227,18 +235,18 @@ function upTo<T>(most: number, groups: readonly (readonly T[])[]): T[] {
 }
 
 /** Groups a Job's findings by pod UID. The first target is the control connection. */
-export function told(
+export function findingsByPod(
   targets: readonly (Target & { readonly pod?: string })[],
-  { open, closed }: OutsiderFindings,
+  { open, closed }: IngressProbeFindings,
   from: string,
   at: Date,
-): ReadonlyMap<string, Reading<OutsiderSeen>> {
-  const seen = targets.map(({ what, name, address, port, pod }, index) => {
-    const outcome: Reach = open.includes(index) ? 'open' : closed.includes(index) ? 'closed' : 'filtered';
-    return { pod, reach: { what, target: name ?? address, port, outcome } satisfies ReachSeen };
+): ReadonlyMap<string, Reading<IngressProbeObservation>> {
+  const observed = targets.map(({ what, name, address, port, pod }, index) => {
+    const outcome: ConnectionOutcome = open.includes(index) ? 'open' : closed.includes(index) ? 'closed' : 'filtered';
+    return { pod, reach: { what, target: name ?? address, port, outcome } satisfies ConnectionObservation };
   });
-  const control = seen[0]!.reach;
-  const byPod = Map.groupBy(seen.slice(1), ({ pod }) => pod ?? '');
+  const control = observed[0]!.reach;
+  const byPod = Map.groupBy(observed.slice(1), ({ pod }) => pod ?? '');
   return new Map(
     [...byPod].map(([uid, tries]) => [uid, { at, value: { from, control, tries: tries.map(({ reach }) => reach) } }]),
   );
@@ -251,13 +259,13 @@ function controlTarget(): Target {
 }
 
 /** Skips starting and stopping pods, which refuse connections whatever the policies allow. */
-function listeningPods(seen: Pick<Seen, 'nodes' | 'tesseras'>) {
-  return withPods(seen).filter(({ transient }) => !transient);
+function listeningPods(observed: Pick<Observations, 'nodes' | 'tesseras'>) {
+  return withPods(observed).filter(({ transient }) => !transient);
 }
 
 /** Lists the ports that an unlisted pod must not reach. */
-export function targetsOf(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodTarget[] {
-  return listeningPods(seen).flatMap(({ subject, pod }) =>
+export function targetsOf(observed: Pick<Observations, 'nodes' | 'tesseras'>): PodTarget[] {
+  return listeningPods(observed).flatMap(({ subject, pod }) =>
     portsOf(subject).map(({ what, port }) => ({
       what: `${what} of ${subject.name}`,
       address: pod.address!,
@@ -272,14 +280,14 @@ export function targetsOf(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodTarget[] {
  * @param resolve returns all addresses of a host name
  */
 export async function vaultsOf(
-  seen: Pick<Seen, 'nodes' | 'tesseras'>,
+  observed: Pick<Observations, 'nodes' | 'tesseras'>,
   resolve: (name: string) => Promise<readonly { readonly address: string }[]> = (name) => lookup(name, { all: true }),
 ): Promise<PodTarget[]> {
-  const vaults = listeningPods(seen).flatMap(({ subject, pod }) =>
+  const vaults = listeningPods(observed).flatMap(({ subject, pod }) =>
     subject.kind === 'QuorumNode'
       ? []
       : subject.declared.spec.keys.flatMap(({ vault }) =>
-          vault ? [{ url: new URL(vaultPlace(vault).url), what: `vault of ${subject.name}`, pod: pod.uid }] : [],
+          vault ? [{ url: new URL(vaultLocation(vault).url), what: `vault of ${subject.name}`, pod: pod.uid }] : [],
         ),
   );
   const found = await Promise.all(
@@ -287,7 +295,7 @@ export async function vaultsOf(
       const host = hostname.replace(/^\[|\]$/g, '');
       const addresses = isIP(host) ? [{ address: host }] : await resolve(host).catch(() => []);
       const one = { ...vault, name: hostname, port: Number(port || 443) };
-      return addresses.slice(0, MOST_ADDRESSES).map(({ address }) => ({ ...one, address }));
+      return addresses.slice(0, MAX_ADDRESSES).map(({ address }) => ({ ...one, address }));
     }),
   );
   return found.flat();
@@ -297,13 +305,13 @@ export async function vaultsOf(
  * Returns the namespaces of in-cluster vaults, from their Service names. The policies there control access to the
  * vaults.
  */
-function vaultNamespaces({ tesseras }: Pick<Seen, 'tesseras'>): string[] {
+function vaultNamespaces({ tesseras }: Pick<Observations, 'tesseras'>): string[] {
   return tesseras
-    .flatMap(({ declared }) => declared.spec.keys.flatMap(({ vault }) => (vault ? [vaultPlace(vault).url] : [])))
+    .flatMap(({ declared }) => declared.spec.keys.flatMap(({ vault }) => (vault ? [vaultLocation(vault).url] : [])))
     .flatMap((url) => /\.([^.]+)\.svc(\.|$)/.exec(new URL(url).hostname)?.[1] ?? []);
 }
 
-function portsOf(subject: NodeSeen | TesseraSeen): { what: string; port: number }[] {
+function portsOf(subject: NodeObservation | TesseraObservation): { what: string; port: number }[] {
   if (subject.kind === 'QuorumNode') {
     return [
       { what: 'gateway', port: ports.door },
@@ -329,9 +337,9 @@ function podState(pod: Pod | undefined): string {
   return `${pod.status?.phase ?? 'unknown'} ${status?.state?.waiting?.reason ?? ''}`.trim();
 }
 
-function parseFindings(text: string): OutsiderFindings | undefined {
+function parseFindings(text: string): IngressProbeFindings | undefined {
   try {
-    const { open, closed } = JSON.parse(text) as OutsiderFindings;
+    const { open, closed } = JSON.parse(text) as IngressProbeFindings;
     return Array.isArray(open) && Array.isArray(closed) ? { open, closed } : undefined;
   } catch {
     return undefined;

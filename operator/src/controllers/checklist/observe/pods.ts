@@ -1,6 +1,6 @@
 import type { Container, ContainerStatus, Pod, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { podIsReady, readySince } from '../../../domain/workload/pod.ts';
-import type { ContainerSeen, PodSeen } from '../observations.ts';
+import type { ContainerObservation, PodObservation } from '../observations.ts';
 
 /** Whether a pod has terminated for good, as after an eviction. Such a pod is still listed. */
 export function hasEnded({ status }: Pod): boolean {
@@ -8,7 +8,7 @@ export function hasEnded({ status }: Pod): boolean {
 }
 
 /** Reduces a live pod to the fields that controls use. */
-export function podSeen(pod: Pod): PodSeen {
+export function podObservation(pod: Pod): PodObservation {
   const { spec, status = {}, metadata } = pod;
   const ready = podIsReady(pod);
   const readyAt = ready ? readySince(pod)?.toISOString() : undefined;
@@ -28,7 +28,7 @@ export function podSeen(pod: Pod): PodSeen {
     ...(spec.nodeName ? { kubeNode: spec.nodeName } : {}),
     ...(status.podIP ? { address: status.podIP } : {}),
     ...(status.qosClass ? { qosClass: status.qosClass } : {}),
-    containers: containers.map((one) => containerSeen(one, statuses)),
+    containers: containers.map((one) => containerObservation(one, statuses)),
     ephemeral: (spec.ephemeralContainers ?? []).map(({ name }) => name),
     secrets: secretsOf(volumes, [...containers, ...(spec.initContainers ?? [])]),
     plainKeys: volumes.flatMap(({ secret }) =>
@@ -46,7 +46,10 @@ export function podSeen(pod: Pod): PodSeen {
   };
 }
 
-function containerSeen({ name, image = '' }: Container, statuses: readonly ContainerStatus[]): ContainerSeen {
+function containerObservation(
+  { name, image = '' }: Container,
+  statuses: readonly ContainerStatus[],
+): ContainerObservation {
   const status = statuses.find((one) => one.name === name);
   const digest = /sha256:[0-9a-f]{64}/.exec(status?.imageID ?? '')?.[0];
   const startedAt = status?.state?.running?.startedAt;

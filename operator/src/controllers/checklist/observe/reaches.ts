@@ -1,14 +1,21 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { ReachEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
-import type { NodeSeen, OutsiderSeen, PodSeen, ReachSeen, Seen, TesseraSeen } from '../observations.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
+import type {
+  ConnectionObservation,
+  IngressProbeObservation,
+  NodeObservation,
+  Observations,
+  PodObservation,
+  TesseraObservation,
+} from '../observations.ts';
 import { isTransient, podsOf } from '../transient.ts';
-import { eachOf } from './doors.ts';
+import { mapConcurrently } from './doors.ts';
 import type { Readings } from './readings.ts';
 
 /** Maximum number of forbidden connections that one pod probes per round. */
-const MOST_TARGETS = 6;
+const MAX_TARGETS = 6;
 
 /** A connection to probe. `what` describes it in reports. */
 export interface Target {
@@ -22,46 +29,49 @@ export interface Target {
 }
 
 /** Requests egress probes from a pod's sidecar. */
-export type AskReach = (
-  target: DoorTarget,
+export type RequestEgressProbe = (
+  target: GatewayTarget,
   targets: readonly { readonly address: string; readonly port: number }[],
 ) => Promise<readonly ReachEvidence[]>;
 
-type Reached = { egress?: Reading<readonly ReachSeen[]>; ingressProbe?: Reading<OutsiderSeen> };
+type PodProbeResults = {
+  egress?: Reading<readonly ConnectionObservation[]>;
+  ingressProbe?: Reading<IngressProbeObservation>;
+};
 
 /** Latest egress and ingress probe results, by pod UID. The probes run after a round's other observations. */
-export class Reaches {
+export class ProbeResults {
   readonly #readings: Readings;
-  readonly #egress = new Map<string, Reading<readonly ReachSeen[]>>();
-  readonly #outsider = new Map<string, Reading<OutsiderSeen>>();
+  readonly #egress = new Map<string, Reading<readonly ConnectionObservation[]>>();
+  readonly #ingress = new Map<string, Reading<IngressProbeObservation>>();
 
   constructor(readings: Readings) {
     this.#readings = readings;
   }
 
-  of(uid: string): Reached {
+  of(uid: string): PodProbeResults {
     const egress = this.#egress.get(uid);
-    const ingressProbe = this.#outsider.get(uid);
+    const ingressProbe = this.#ingress.get(uid);
     return { ...(egress === undefined ? {} : { egress }), ...(ingressProbe === undefined ? {} : { ingressProbe }) };
   }
 
   /** Probes each pod's egress to forbidden and to allowed destinations. */
-  async lookOut(
-    seen: Seen,
-    ask: AskReach,
-    targetOf: (subject: NodeSeen | TesseraSeen, pod: PodSeen) => DoorTarget | undefined,
+  async probeEgress(
+    observed: Observations,
+    ask: RequestEgressProbe,
+    targetOf: (subject: NodeObservation | TesseraObservation, pod: PodObservation) => GatewayTarget | undefined,
   ): Promise<void> {
-    const subjects = withPods(seen);
-    await eachOf(subjects, async ({ subject, pod }) => {
-      const door = targetOf(subject, pod);
-      if (door === undefined) return;
-      const targets = [...forbidden(subject, seen), ...permitted(subject, seen)];
-      const reading = await this.#readings.look(`egress ${pod.uid}`, async () => {
+    const subjects = withPods(observed);
+    await mapConcurrently(subjects, async ({ subject, pod }) => {
+      const gateway = targetOf(subject, pod);
+      if (gateway === undefined) return;
+      const targets = [...forbidden(subject, observed), ...permitted(subject, observed)];
+      const reading = await this.#readings.read(`egress ${pod.uid}`, async () => {
         const found = await ask(
-          door,
+          gateway,
           targets.map(({ address, port }) => ({ address, port })),
         );
-        return targets.map(({ what, address, port, listed }): ReachSeen => {
+        return targets.map(({ what, address, port, listed }): ConnectionObservation => {
           const one = found.find((each) => each.address === address && each.port === port);
           if (one === undefined) throw new Error(`the sidecar did not test the connection to ${what}`);
           return { what, target: address, port, outcome: one.outcome, ...(listed ? { listed } : {}) };
@@ -73,28 +83,28 @@ export class Reaches {
   }
 
   /** Stores the results of an ingress probe. */
-  tellOutsider(found: ReadonlyMap<string, Reading<OutsiderSeen>>): void {
-    for (const [uid, reading] of found) this.#outsider.set(uid, reading);
+  recordIngress(found: ReadonlyMap<string, Reading<IngressProbeObservation>>): void {
+    for (const [uid, reading] of found) this.#ingress.set(uid, reading);
   }
 
   #forget(living: ReadonlySet<string>): void {
     // Prune only when large. Entries of other consortiums are refilled by their own rounds, and entries of deleted pods
     // are never read.
     if (this.#egress.size < 5_000) return;
-    for (const map of [this.#egress, this.#outsider])
+    for (const map of [this.#egress, this.#ingress])
       for (const uid of map.keys()) if (!living.has(uid)) map.delete(uid);
   }
 }
 
 interface PodOf {
-  readonly subject: NodeSeen | TesseraSeen;
-  readonly pod: PodSeen;
+  readonly subject: NodeObservation | TesseraObservation;
+  readonly pod: PodObservation;
   readonly transient: boolean;
 }
 
 /** Lists the node and Tessera pods that have an IP address. */
-export function withPods(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodOf[] {
-  return [...seen.nodes, ...seen.tesseras].flatMap((subject) =>
+export function withPods(observed: Pick<Observations, 'nodes' | 'tesseras'>): PodOf[] {
+  return [...observed.nodes, ...observed.tesseras].flatMap((subject) =>
     podsOf(subject).flatMap(({ pod }) =>
       pod !== undefined && 'value' in pod && pod.value.address !== undefined
         ? [{ subject, pod: pod.value, transient: isTransient({ pod }) }]
@@ -108,15 +118,15 @@ export function withPods(seen: Pick<Seen, 'nodes' | 'tesseras'>): PodOf[] {
  * organizations' gateways and Tesseras.
  */
 export function forbidden(
-  subject: NodeSeen | TesseraSeen,
-  seen: Pick<Seen, 'nodes' | 'tesseras'>,
+  subject: NodeObservation | TesseraObservation,
+  observed: Pick<Observations, 'nodes' | 'tesseras'>,
   apiServer = process.env.KUBERNETES_SERVICE_HOST,
 ): Target[] {
-  const elsewhere = withPods(seen).filter((one) => one.subject.organization !== subject.organization);
+  const elsewhere = withPods(observed).filter((one) => one.subject.organization !== subject.organization);
   // All pods of a resource share one policy, so one pod per resource is enough.
   const others = [...new Map(elsewhere.map((one) => [one.subject, one])).values()];
   const gateways = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
-  const managers = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
+  const tesseras = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
   return [
     ...(apiServer === undefined ? [] : [{ what: 'API server', address: apiServer, port: 443 }]),
     { what: 'cloud metadata service', address: '169.254.169.254', port: 80 },
@@ -125,38 +135,45 @@ export function forbidden(
       address: pod.address!,
       port: ports.door,
     })),
-    ...managers.map(({ subject: { name }, pod }) => ({
+    ...tesseras.map(({ subject: { name }, pod }) => ({
       what: `Q2T of ${name}`,
       address: pod.address!,
       port: ports.tesseraQ2T,
     })),
-  ].slice(0, MOST_TARGETS);
+  ].slice(0, MAX_TARGETS);
 }
 
 /**
  * Lists one allowed destination of each kind, within the organization or among the consortium's Tesseras. Reaching them
  * proves that a policy is what blocks the forbidden connections.
  */
-export function permitted(subject: NodeSeen | TesseraSeen, seen: Pick<Seen, 'nodes' | 'tesseras'>): Target[] {
-  const ready = withPods(seen).filter((one) => one.subject !== subject && one.pod.ready && !one.transient);
-  const first = (kind: string, port: number, of: (other: NodeSeen | TesseraSeen) => boolean): Target[] => {
+export function permitted(
+  subject: NodeObservation | TesseraObservation,
+  observed: Pick<Observations, 'nodes' | 'tesseras'>,
+): Target[] {
+  const ready = withPods(observed).filter((one) => one.subject !== subject && one.pod.ready && !one.transient);
+  const first = (
+    kind: string,
+    port: number,
+    of: (other: NodeObservation | TesseraObservation) => boolean,
+  ): Target[] => {
     const found = ready.find((one) => of(one.subject));
     return found === undefined
       ? []
       : [{ what: `${kind} of ${found.subject.name}`, address: found.pod.address!, port, listed: true }];
   };
-  const isOwn = (other: NodeSeen | TesseraSeen) => other.organization === subject.organization;
+  const isOwn = (other: NodeObservation | TesseraObservation) => other.organization === subject.organization;
   if (subject.kind === 'QuorumNode') {
     const { name, namespace = subject.namespace } = subject.declared.spec.tesseraRef ?? {};
-    const isManager = (other: NodeSeen | TesseraSeen) =>
+    const isOwnTessera = (other: NodeObservation | TesseraObservation) =>
       other.kind === 'TesseraNode' && other.name === name && other.namespace === namespace;
     return [
       ...first('gateway', ports.door, (other) => other.kind === 'QuorumNode' && isOwn(other)),
-      ...first('Q2T', ports.tesseraQ2T, isManager),
+      ...first('Q2T', ports.tesseraQ2T, isOwnTessera),
     ];
   }
   const signers = subject.declared.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []);
-  const opensKeys = (other: NodeSeen | TesseraSeen) =>
+  const opensKeys = (other: NodeObservation | TesseraObservation) =>
     other.kind === 'QuorumNode' && isOwn(other) && signers.includes(other.declared.spec.signerRef?.name ?? '');
   return [
     ...first('P2P', ports.tesseraPeer, (other) => other.kind === 'TesseraNode'),

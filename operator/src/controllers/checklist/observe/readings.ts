@@ -1,5 +1,5 @@
 import type { Reading } from '../../../domain/backup/looks.ts';
-import { AGE } from '../control.ts';
+import { MAX_AGE } from '../control.ts';
 
 /**
  * Caches the latest reading by name. After a failed read, the previous reading is used until it expires, so that a pod
@@ -15,7 +15,7 @@ export class Readings {
   }
 
   /** Reads and caches a value. Never rejects. */
-  async look<T>(name: string, how: () => Promise<T>, keepSeconds: number = AGE.look): Promise<Reading<T>> {
+  async read<T>(name: string, how: () => Promise<T>, keepSeconds: number = MAX_AGE.observation): Promise<Reading<T>> {
     let reading: Reading<T>;
     try {
       reading = { at: this.#now(), value: await how() };
@@ -30,13 +30,13 @@ export class Readings {
   }
 
   /** Returns the cached value if it is younger than `seconds`, or else reads it again. */
-  async atMost<T>(name: string, seconds: number, how: () => Promise<T>): Promise<Reading<T>> {
+  async readCached<T>(name: string, seconds: number, how: () => Promise<T>): Promise<Reading<T>> {
     const known = this.#kept.get(name);
     if (known !== undefined && 'value' in known.reading && this.#age(known.reading.at) < seconds) {
       known.used = this.#round;
       return known.reading as Reading<T>;
     }
-    return this.look(name, how);
+    return this.read(name, how);
   }
 
   /** Ends a round, and drops readings that were not used in the last ten. */

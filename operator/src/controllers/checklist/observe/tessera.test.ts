@@ -9,7 +9,7 @@ import { secretData } from '../../../domain/pki/secrets.ts';
 import { tesseraStatefulSet } from '../../tessera-node/build/stateful-set.ts';
 import { frameOf, planOf, podPlanOf } from '../../tessera-node/plan.ts';
 import { observeDatabase } from './database.ts';
-import { podSeen } from './pods.ts';
+import { podObservation } from './pods.ts';
 import { Readings } from './readings.ts';
 import { observeCredentials } from './vault-credentials.ts';
 
@@ -20,7 +20,7 @@ it("observes a Tessera pod's plaintext keys from its volumes", () => {
   const podOf = (keys: ReturnType<typeof observe>['keys'], key: object) => {
     const observation = observe({ keys, tessera: tesseraNode({ keys: [key] }) });
     const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
-    return podSeen(partial<Pod>(tesseraStatefulSet(frameOf(observation), plan).spec.template));
+    return podObservation(partial<Pod>(tesseraStatefulSet(frameOf(observation), plan).spec.template));
   };
   const [plain] = observe().keys;
   const sealed = { ...plain!, source: 'hsmSealed', secretName: 'sealed' } as const;
@@ -42,45 +42,45 @@ describe('the payload database', () => {
     status: { phase },
   });
   const volume = { metadata: { name: 'v', labels: { 'topology.kubernetes.io/region': 'us' } } };
-  const asked: unknown[] = [];
-  beforeEach(() => void asked.splice(0));
+  const requests: unknown[] = [];
+  beforeEach(() => void requests.splice(0));
   const client = {
     list: async (type: ResourceType, place: object) => {
-      asked.push([type, place]);
+      requests.push([type, place]);
       return { items: [pod('payloads-1', 'Running'), pod('payloads-1-initdb', 'Succeeded')] };
     },
     get: async (type: ResourceType) => (type === PERSISTENTVOLUMECLAIMS ? { spec: { volumeName: 'v' } } : volume),
   };
 
-  const look = (database: object) =>
+  const read = (database: object) =>
     observeDatabase({ client, informers } as never, readings(), segmented, inSegment({ database }));
   const server = (host: string, podLabels?: object) =>
-    look({ postgres: { host, name: 'd', user: 'u', certificate: {}, podLabels } });
+    read({ postgres: { host, name: 'd', user: 'u', certificate: {}, podLabels } });
 
   it('is observed through the running pods and volumes of its CloudNativePG Cluster', async () => {
-    const seen = await look({ clusterRef: { name: 'payloads' } });
-    expect(asked).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
-    expect(seen.database).toMatchObject({
+    const observed = await read({ clusterRef: { name: 'payloads' } });
+    expect(requests).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
+    expect(observed.database).toMatchObject({
       value: [{ pod: { kubeNode: 'machine-of-payloads-1' }, volumes: [{ claim: 'payloads-1', regions: ['us'] }] }],
     });
   });
 
   it('is observed through its declared labels in a namespace of the organization', async () => {
-    const seen = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
-    expect(asked).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
-    expect(seen.database).toMatchObject({ value: [{ pod: { kubeNode: 'machine-of-payloads-1' } }] });
+    const observed = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
+    expect(requests).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
+    expect(observed.database).toMatchObject({ value: [{ pod: { kubeNode: 'machine-of-payloads-1' } }] });
   });
 
   it('is not observed in a foreign namespace or without labels', async () => {
     expect(await server('db.data.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-bravo.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-alpha.svc')).toEqual({});
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 });
 
 describe('vault credentials', () => {
-  const look = async (data: Record<string, string> | undefined, url = 'https://vault.example') => {
+  const read = async (data: Record<string, string> | undefined, url = 'https://vault.example') => {
     const credentialsSecretRef = { name: 'login' };
     const hashicorp = { url, secretEngine: 'kv', secretName: 's', credentialsSecretRef };
     const vault = { publicKey: PUBLIC_KEY, hashicorp };
@@ -88,9 +88,9 @@ describe('vault credentials', () => {
     const tessera = tesseraNode({ keys: [{ name: 'k', vault }] });
     return (await observeCredentials({ client, informers } as never, readings(), tessera)).credentials;
   };
-  const fingerprints = async (...of: Parameters<typeof look>) => {
-    const seen = await look(...of);
-    return seen && 'value' in seen ? seen.value.map(({ fingerprint }) => fingerprint) : [];
+  const fingerprints = async (...of: Parameters<typeof read>) => {
+    const observed = await read(...of);
+    return observed && 'value' in observed ? observed.value.map(({ fingerprint }) => fingerprint) : [];
   };
 
   it('are fingerprinted per field and never exposed', async () => {
@@ -101,14 +101,14 @@ describe('vault credentials', () => {
     ]);
     const elsewhere = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' }, 'https://other.example');
     expect(elsewhere).toEqual([expect.not.stringMatching(role!), secret]);
-    const told = JSON.stringify(await look({ roleId: 'a-role', secretId: 'a-secret' }));
-    expect(told).toMatch(/roleId[^"]*demo-alpha\/login/);
-    expect(told).not.toMatch(/a-role|a-secret/);
+    const json = JSON.stringify(await read({ roleId: 'a-role', secretId: 'a-secret' }));
+    expect(json).toMatch(/roleId[^"]*demo-alpha\/login/);
+    expect(json).not.toMatch(/a-role|a-secret/);
   });
 
   it('give an error when the Secret or a key is missing', async () => {
-    expect(await look(undefined)).toMatchObject({ error: expect.stringMatching(/demo-alpha\/login.*roleId/) });
-    expect(await look({ roleId: 'a-role' })).toMatchObject({
+    expect(await read(undefined)).toMatchObject({ error: expect.stringMatching(/demo-alpha\/login.*roleId/) });
+    expect(await read({ roleId: 'a-role' })).toMatchObject({
       error: expect.stringMatching(/demo-alpha\/login.*secretId/),
     });
   });

@@ -1,16 +1,16 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { vaultPlace } from '@quorum-operator/common/api/tessera-vault.ts';
+import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { secretText } from '../../../domain/pki/secrets.ts';
 import { readSecret } from '../../../domain/tessera/gather-keys.ts';
 import { vaultCredentials, vaultKind } from '../../../domain/tessera/vaults.ts';
-import type { CredentialSeen } from '../observations.ts';
+import type { CredentialObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
 /** Minimum interval between reads of the Secrets, in seconds: once per round, however often pods change. */
-const EVERY = 15;
+const INTERVAL_SECONDS = 15;
 
 /** A per-process HMAC key, so that a fingerprint cannot be used to guess a password. */
 const KEY = randomBytes(32);
@@ -20,16 +20,16 @@ export async function observeCredentials(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,
   { metadata, spec }: TesseraNode,
-): Promise<{ credentials?: Reading<CredentialSeen[]> }> {
+): Promise<{ credentials?: Reading<CredentialObservation[]> }> {
   const vaults = spec.keys.flatMap(({ vault }) => vault ?? []);
   if (vaults.length === 0) return {};
   const { name, namespace = '' } = metadata;
-  const credentials = await readings.atMost(`credentials ${namespace}/${name}`, EVERY, async () => {
-    const seen = await Promise.all(
-      vaults.map(async (vault): Promise<CredentialSeen[]> => {
+  const credentials = await readings.readCached(`credentials ${namespace}/${name}`, INTERVAL_SECONDS, async () => {
+    const observed = await Promise.all(
+      vaults.map(async (vault): Promise<CredentialObservation[]> => {
         const of = vaultKind(vault).credentials;
         const secret = await readSecret(deps, namespace, of);
-        const { host } = new URL(vaultPlace(vault).url);
+        const { host } = new URL(vaultLocation(vault).url);
         // Organizations may legitimately share a cloud tenant.
         const own = vaultCredentials(vault).filter((key) => key !== 'tenantId');
         return own.map((key) => {
@@ -42,7 +42,7 @@ export async function observeCredentials(
         });
       }),
     );
-    return seen.flat();
+    return observed.flat();
   });
   return { credentials };
 }

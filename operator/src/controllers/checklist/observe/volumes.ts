@@ -3,7 +3,7 @@ import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.t
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/looks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { PodSeen, VolumeSeen } from '../observations.ts';
+import type { PodObservation, VolumeObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
 const PERSISTENTVOLUMES: ResourceType<PersistentVolume> = {
@@ -15,7 +15,7 @@ const PERSISTENTVOLUMES: ResourceType<PersistentVolume> = {
 };
 
 /** Interval between reads, in seconds. A volume does not move. */
-const EVERY = 50;
+const INTERVAL_SECONDS = 50;
 
 const REGION = 'topology.kubernetes.io/region';
 const HOST = 'kubernetes.io/hostname';
@@ -27,22 +27,22 @@ export function observeVolumes(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,
   namespace: string,
-  pod: PodSeen,
-): Promise<Reading<VolumeSeen[]>> {
-  return readings.atMost(`volumes ${namespace}/${pod.name}`, EVERY, () =>
+  pod: PodObservation,
+): Promise<Reading<VolumeObservation[]>> {
+  return readings.readCached(`volumes ${namespace}/${pod.name}`, INTERVAL_SECONDS, () =>
     Promise.all(
       pod.claims.map(async (claim) => {
         const known = informers.of(PERSISTENTVOLUMECLAIMS).get({ namespace, name: claim });
         const name = (known ?? (await client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: claim })))?.spec.volumeName;
         const volume = name === undefined ? undefined : await client.get(PERSISTENTVOLUMES, { name });
-        return volumeSeen(claim, volume);
+        return volumeObservation(claim, volume);
       }),
     ),
   );
 }
 
 /** Reads the regions, zones and hosts that a volume is bound to from its labels and node affinity. */
-export function volumeSeen(claim: string, volume: PersistentVolume | undefined): VolumeSeen {
+export function volumeObservation(claim: string, volume: PersistentVolume | undefined): VolumeObservation {
   if (volume === undefined) return { claim, regions: [], kubeNodes: [] };
   const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const values = (key: string | RegExp) => [

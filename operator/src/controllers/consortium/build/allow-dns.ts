@@ -3,7 +3,7 @@ import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import type { ClusterDns } from '../../../domain/workload/dns.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { peersOfHost, podsIn } from '../../../domain/workload/network-policy.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Default address of NodeLocal DNSCache. Always allowed, because other node pools may use it even if the operator's
@@ -17,7 +17,7 @@ const udpAndTcp = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ port, pr
  * Builds the NetworkPolicy that lets every pod of the namespace query cluster DNS. It has no owner (see `defaultDeny`).
  * The chart has the same pod rules for the operator.
  */
-export function allowDns(place: Place, { nameservers = [], rules = [] }: ClusterDns = {}): NetworkPolicy {
+export function allowDns(place: OrganizationScope, { nameservers = [], rules = [] }: ClusterDns = {}): NetworkPolicy {
   // A DNS cache on the host network is not a pod and its address is not translated, so only an ipBlock matches it.
   const addresses = [...new Set([NODE_LOCAL_CACHE, ...nameservers])]
     .filter(isRoutable)

@@ -2,13 +2,13 @@ import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { podsIn } from '../../../domain/workload/network-policy.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds the NetworkPolicy that lets the monitoring namespace reach the ops port of node, Tessera and signer pods. The
  * client certificate determines what a caller may request there. It has no owner (see `defaultDeny`).
  */
-export function allowMonitoring(place: Place, monitoringNamespace: string): NetworkPolicy {
+export function allowMonitoring(place: OrganizationScope, monitoringNamespace: string): NetworkPolicy {
   const components = ['node', 'tessera', 'signer'];
   return manifest(
     {

@@ -1,16 +1,16 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { Authority } from '@quorum-operator/common/formats/x509.ts';
+import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds Secret `organization-ca`, which holds the organization's CA. It is created once, never overwritten and has no
  * owner. The key never leaves the namespace.
  */
-export function authoritySecret(place: Place, authority: Authority): Secret {
+export function caSecret(place: OrganizationScope, ca: Ca): Secret {
   return manifest(
     {
       apiVersion: 'v1',
@@ -22,7 +22,7 @@ export function authoritySecret(place: Place, authority: Authority): Secret {
     },
     {
       type: 'kubernetes.io/tls',
-      data: secretData({ 'tls.crt': authority.certificatePem, 'tls.key': authority.keyPem }),
+      data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }),
     },
   );
 }

@@ -5,14 +5,14 @@ import { bundle } from '../../../domain/pki/authority.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
 import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
 
 /** Builds a ConfigMap of trusted CA certificates. It holds no keys. */
 export function caConfigMap(
-  place: Place,
+  place: OrganizationScope,
   name: (typeof caConfigMaps)[number],
   pem: string,
   issuer?: IssuerRef,
@@ -34,7 +34,7 @@ export function caConfigMap(
  * Builds ConfigMap `members-ca`.
  * @param members each organization's CA certificates, PEM
  */
-export function membersCaConfigMap(place: Place, members: ReadonlyMap<string, string>): ConfigMap {
+export function membersCaConfigMap(place: OrganizationScope, members: ReadonlyMap<string, string>): ConfigMap {
   const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));
   const annotations = { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) };

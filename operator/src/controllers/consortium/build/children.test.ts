@@ -15,7 +15,7 @@ import { nodeKeySecret } from '../../../domain/directory/node-key-secret.ts';
 import { bundle } from '../../../domain/pki/authority.ts';
 import { memberDirectory } from '../members.ts';
 import type { Observation } from '../observation.ts';
-import { authoritySecret } from './authority-secret.ts';
+import { caSecret } from './authority-secret.ts';
 import { type Child, children, foundation } from './children.ts';
 import { genesisConfigMap } from './genesis-config-map.ts';
 
@@ -23,7 +23,7 @@ function yaml(list: readonly Child[]): string {
   return list.map(({ manifest }) => stringify(manifest, { lineWidth: 0 })).join('---\n');
 }
 
-function of(observation: Observation): Child[] {
+function childrenFor(observation: Observation): Child[] {
   return children(observation, memberDirectory(observation));
 }
 
@@ -52,12 +52,12 @@ describe('manifests (golden files; update with vitest -u and read the difference
   });
 
   it('builds the children of one organization', async () => {
-    const alpha = of(observe()).filter(({ manifest }) => manifest.metadata.namespace === 'demo-alpha');
+    const alpha = childrenFor(observe()).filter(({ manifest }) => manifest.metadata.namespace === 'demo-alpha');
     await expect(yaml(alpha)).toMatchFileSnapshot('../../../../test/golden/consortium/children.yaml');
   });
 
   it('gives a separate Tessera namespace CAs, the directory and limits, but no chain resources', async () => {
-    const segment = of(observe(segmented)).filter(
+    const segment = childrenFor(observe(segmented)).filter(
       ({ manifest }) => manifest.metadata.namespace === 'demo-alpha-tessera',
     );
     await expect(yaml(segment)).toMatchFileSnapshot('../../../../test/golden/consortium/segment.yaml');
@@ -68,7 +68,7 @@ describe('manifests (golden files; update with vitest -u and read the difference
     const key = { nodekey: '0'.repeat(63).concat('1'), ...fixedIdentity('golden') };
     const list = [
       nodeKeySecret({ ...place, node: 'alpha-validator' }, key),
-      authoritySecret(place, { certificatePem: fakePem('alpha'), keyPem: 'PRIVATE' }),
+      caSecret(place, { certificatePem: fakePem('alpha'), keyPem: 'PRIVATE' }),
       genesisConfigMap(place, { 'genesis.json': '{}', configHash: 'ab' }),
     ];
     await expect(list.map((manifest) => stringify(manifest)).join('---\n')).toMatchFileSnapshot(
@@ -80,27 +80,27 @@ describe('manifests (golden files; update with vitest -u and read the difference
 describe('children', () => {
   it("stay the same in an organization's namespace when Tessera gets a separate namespace", () => {
     const own = (observation: Observation) =>
-      yaml(of(observation).filter(({ manifest }) => manifest.metadata.namespace !== 'demo-alpha-tessera'));
+      yaml(childrenFor(observation).filter(({ manifest }) => manifest.metadata.namespace !== 'demo-alpha-tessera'));
     expect(own(observe(segmented))).toBe(own(observe()));
   });
 
   it('have no owner, so deleting a Consortium does not garbage-collect them', () => {
-    for (const { manifest } of of(observe()))
+    for (const { manifest } of childrenFor(observe()))
       expect(manifest.metadata.ownerReferences, manifest.metadata.name).toBeUndefined();
   });
 
   it('are identical for the same observation', () => {
-    expect(yaml(of(observe()))).toBe(yaml(of(observe())));
+    expect(yaml(childrenFor(observe()))).toBe(yaml(childrenFor(observe())));
   });
 
   it('include no Secret', () => {
-    expect(of(observe()).map(({ manifest }) => manifest.kind)).not.toContain('Secret');
+    expect(childrenFor(observe()).map(({ manifest }) => manifest.kind)).not.toContain('Secret');
   });
 
   it('omit the CA bundle or the directory while a CA, node key or address is unknown', () => {
-    const names = (observation: Observation) => of(observation).map(({ manifest }) => manifest.metadata.name);
+    const names = (observation: Observation) => childrenFor(observation).map(({ manifest }) => manifest.metadata.name);
     expect(names(observe())).toContain('members-ca');
-    expect(names(withOrganization(observe(), 'delta', { authority: { kind: 'absent' } }))).not.toContain('members-ca');
+    expect(names(withOrganization(observe(), 'delta', { ca: { kind: 'absent' } }))).not.toContain('members-ca');
     expect(names(observe())).toContain('demo-members');
     expect(names(withNode(observe(), 'delta-validator', { key: { kind: 'absent' } }))).not.toContain('demo-members');
     expect(names(withNode(observe(), 'delta-validator', { clusterIP: undefined }))).not.toContain('demo-members');
@@ -109,7 +109,7 @@ describe('children', () => {
   it('skip a blocked namespace', () => {
     const base = observe();
     const blocked: Observation = { ...base, organizations: base.organizations.slice(1), nodes: base.nodes.slice(1) };
-    expect(of(blocked).some(({ manifest }) => manifest.metadata.namespace === 'demo-alpha')).toBe(false);
+    expect(childrenFor(blocked).some(({ manifest }) => manifest.metadata.namespace === 'demo-alpha')).toBe(false);
   });
 });
 
@@ -123,7 +123,9 @@ describe('the CA bundle', () => {
       organizations: [{ name: 'zulu' }, { name: 'alpha', hosted: false, remote: { caBundle: fakePem('elsewhere') } }],
       validators: [{ organization: 'zulu', node: 'zulu-validator' }],
     };
-    const configMap = of(observe(consortium(spec))).find(({ manifest }) => manifest.metadata.name === 'members-ca');
+    const configMap = childrenFor(observe(consortium(spec))).find(
+      ({ manifest }) => manifest.metadata.name === 'members-ca',
+    );
     expect(configMap?.manifest).toMatchObject({ data: { 'ca.crt': fakePem('elsewhere') + fakePem('zulu') } });
   });
 });

@@ -15,7 +15,7 @@ import { peerService } from '../../../domain/consensus/peer-service.ts';
 import type { Claim } from '../../../domain/directory/claims.ts';
 import { type MemberDirectory, sortDirectory } from '../../../domain/directory/directory.ts';
 import { bundle } from '../../../domain/pki/authority.ts';
-import type { Place } from '../../../domain/workload/organization-labels.ts';
+import type { OrganizationScope } from '../../../domain/workload/organization-labels.ts';
 import { mayBeTrusted } from '../decide.ts';
 import { hostedValidators, type Observation } from '../observation.ts';
 import { configurationConfigMap } from '../transitions/config-map.ts';
@@ -66,27 +66,31 @@ export function children(
   forks?: ForkPlan | undefined,
 ): Child[] {
   return observation.organizations.flatMap((organization) => {
-    const { name, namespace, segment } = organization;
-    const place: Place = { consortium: observation.consortium.metadata.name, organization: name, namespace };
+    const { name, namespace, tesseraNamespace } = organization;
+    const place: OrganizationScope = {
+      consortium: observation.consortium.metadata.name,
+      organization: name,
+      namespace,
+    };
     return [
-      ...everywhere(observation, directory, organization, place),
+      ...commonChildren(observation, directory, organization, place),
       ...(forks && forks.accepted.length > 0
         ? [{ type: CONFIGMAPS, manifest: configurationConfigMap(place, forks.configuration) }]
         : []),
       // A separate Tessera namespace gets CA certificates, but no chain configuration and no CA key.
-      ...(segment === undefined
+      ...(tesseraNamespace === undefined
         ? []
-        : everywhere(observation, directory, organization, { ...place, namespace: segment })),
+        : commonChildren(observation, directory, organization, { ...place, namespace: tesseraNamespace })),
     ];
   });
 }
 
 /** Builds the objects common to an organization's namespace and its separate Tessera namespace. */
-function everywhere(
+function commonChildren(
   observation: Observation,
   directory: MemberDirectory | undefined,
   organization: Observation['organizations'][number],
-  place: Place,
+  place: OrganizationScope,
 ): Child[] {
   return [
     { type: NETWORKPOLICIES, manifest: defaultDeny(place) },
@@ -95,23 +99,27 @@ function everywhere(
     { type: RESOURCEQUOTAS, manifest: quota(place) },
     { type: LIMITRANGES, manifest: limitRange(place) },
     ...peerServices(observation, place),
-    ...trust(observation, organization, place),
+    ...caBundles(observation, organization, place),
     ...(directory ? [{ type: CONFIGMAPS, manifest: membersConfigMap(place, sortDirectory(directory)) }] : []),
   ];
 }
 
-function monitoring({ operator: { monitoringNamespace } }: Observation, place: Place): Child[] {
+function monitoring({ operator: { monitoringNamespace } }: Observation, place: OrganizationScope): Child[] {
   if (monitoringNamespace === undefined) return [];
   return [{ type: NETWORKPOLICIES, manifest: allowMonitoring(place, monitoringNamespace) }];
 }
 
-function peerServices(observation: Observation, place: Place): Child[] {
+function peerServices(observation: Observation, place: OrganizationScope): Child[] {
   return hostedValidators(observation)
     .filter((node) => node.namespace === place.namespace)
     .map((node) => ({ type: SERVICES, manifest: peerService({ ...place, node: node.name }) }));
 }
 
-function trust(observation: Observation, organization: Observation['organizations'][number], place: Place): Child[] {
+function caBundles(
+  observation: Observation,
+  organization: Observation['organizations'][number],
+  place: OrganizationScope,
+): Child[] {
   const configMap = (...[name, pem, issuer]: DropFirst<Parameters<typeof caConfigMap>>) => ({
     type: CONFIGMAPS,
     manifest: caConfigMap(place, name, pem, issuer),
@@ -120,7 +128,7 @@ function trust(observation: Observation, organization: Observation['organization
   const own = mayBeTrusted(observation) ? organizationBundle(organization) : undefined;
   const members = mayBeTrusted(observation) ? memberBundles(observation) : undefined;
   return [
-    configMap(objectNames.operatorCa, bundle([observation.operatorAuthority.caPem])),
+    configMap(objectNames.operatorCa, bundle([observation.operatorCa.caPem])),
     ...(own === undefined ? [] : [configMap(objectNames.organizationCa, own, organization.managed?.issuer)]),
     ...(members === undefined ? [] : [{ type: CONFIGMAPS, manifest: membersCaConfigMap(place, members) }]),
   ];

@@ -1,6 +1,6 @@
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds the NetworkPolicy that denies all ingress and egress that no other policy allows.
@@ -8,7 +8,7 @@ import { organizationLabels, type Place } from '../../../domain/workload/organiz
  * It has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
  * Policies, quota and limits therefore remain until the namespace is deleted or the user removes them.
  */
-export function defaultDeny(place: Place): NetworkPolicy {
+export function defaultDeny(place: OrganizationScope): NetworkPolicy {
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',

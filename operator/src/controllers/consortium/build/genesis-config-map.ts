@@ -2,13 +2,13 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds ConfigMap `<consortium>-genesis`. Every block depends on it, so it is created once, immutable and has no
  * owner.
  */
-export function genesisConfigMap(place: Place, data: Record<string, string>): ConfigMap {
+export function genesisConfigMap(place: OrganizationScope, data: Record<string, string>): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,12 +1,12 @@
 import type { LimitRange } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds the default container requests and memory limit, so that an unrelated pod cannot starve the nodes. There is no
  * default CPU limit: it would throttle containers that deliberately set only a request.
  */
-export function limitRange(place: Place): LimitRange {
+export function limitRange(place: OrganizationScope): LimitRange {
   return manifest(
     {
       apiVersion: 'v1',

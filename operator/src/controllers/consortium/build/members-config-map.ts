@@ -2,10 +2,10 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../domain/directory/directory.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Builds ConfigMap `<consortium>-members`, the member directory that other controllers and users read. */
-export function membersConfigMap(place: Place, directory: MemberDirectory): ConfigMap {
+export function membersConfigMap(place: OrganizationScope, directory: MemberDirectory): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

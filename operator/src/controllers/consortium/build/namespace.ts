@@ -1,6 +1,6 @@
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
-import type { Place } from '../../../domain/workload/organization-labels.ts';
+import type { OrganizationScope } from '../../../domain/workload/organization-labels.ts';
 
 const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
 
@@ -9,7 +9,10 @@ const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
  * adopted namespace the operator manages only these labels. It has no owner, so deleting a Consortium never deletes
  * keys or data.
  */
-export function namespace({ consortium, organization, namespace: name }: Place, environment: string): Namespace {
+export function namespace(
+  { consortium, organization, namespace: name }: OrganizationScope,
+  environment: string,
+): Namespace {
   return {
     apiVersion: 'v1',
     kind: 'Namespace',

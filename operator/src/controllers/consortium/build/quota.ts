@@ -1,12 +1,12 @@
 import type { ResourceQuota } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds the ResourceQuota that limits an organization's object counts, with room for dozens of nodes. CPU and memory
  * are left to the platform team, who can add a second ResourceQuota.
  */
-export function quota(place: Place): ResourceQuota {
+export function quota(place: OrganizationScope): ResourceQuota {
   return manifest(
     {
       apiVersion: 'v1',

@@ -1,13 +1,16 @@
 import { ORGANIZATION_CLUSTER_ROLE } from '@quorum-operator/common/base/names.ts';
 import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
  * Builds the RoleBinding that grants the operator its permissions in one namespace. Secrets are never readable
  * cluster-wide.
  */
-export function roleBinding(place: Place, operator: { namespace: string; serviceAccount: string }): RoleBinding {
+export function roleBinding(
+  place: OrganizationScope,
+  operator: { namespace: string; serviceAccount: string },
+): RoleBinding {
   return manifest(
     {
       apiVersion: 'rbac.authorization.k8s.io/v1',

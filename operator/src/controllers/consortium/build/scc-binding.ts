@@ -1,12 +1,12 @@
 import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** The chart's ClusterRole that allows the nonroot-v2 SCC. */
 const SCC_CLUSTER_ROLE = 'quorum-operator-scc';
 
 /** On OpenShift, lets every pod of the namespace run with a fixed non-root uid. Pod Security `restricted` still applies. */
-export function sccBinding(place: Place): RoleBinding {
+export function sccBinding(place: OrganizationScope): RoleBinding {
   const apiGroup = 'rbac.authorization.k8s.io';
   return manifest(
     {

@@ -3,7 +3,7 @@ import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { ChainConfiguration } from '../../../domain/consensus/forks.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { organizationLabels, type Place } from '../../../domain/workload/organization-labels.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Names a chain configuration by its content, so that a restarted pod gets exactly the one in its template. */
 export function configurationName(consortium: string, { sha256 }: Pick<ChainConfiguration, 'sha256'>): string {
@@ -14,7 +14,7 @@ export function configurationName(consortium: string, { sha256 }: Pick<ChainConf
  * Builds ConfigMap `<consortium>-genesis-<digest>`, the genesis with transitions. It is immutable and kept as a record
  * of the configuration that nodes received.
  */
-export function configurationConfigMap(place: Place, configuration: ChainConfiguration): ConfigMap {
+export function configurationConfigMap(place: OrganizationScope, configuration: ChainConfiguration): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',

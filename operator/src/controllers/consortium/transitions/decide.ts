@@ -41,10 +41,10 @@ export function decideForks(input: ForkInput): ForkDecision {
   const margin = rollOutBlocks(network);
   const earliest = head === undefined ? (input.old ? undefined : 1) : head + margin + 1;
   const open = (block: number) => earliest !== undefined && block >= earliest;
-  const law = input.recorded.length > 0 ? input.recorded : lawOf(input);
+  const inForce = input.recorded.length > 0 ? input.recorded : recoverAccepted(input);
   const refusals: string[] = [];
 
-  const kept = law.filter((fork) => {
+  const kept = inForce.filter((fork) => {
     const now = declared.find(({ block }) => block === fork.block);
     if (now && forkKey(now) === forkKey(fork)) return true;
     if (open(fork.block)) return false;
@@ -73,7 +73,7 @@ export function decideForks(input: ForkInput): ForkDecision {
     return false;
   });
   const accepted = [...kept, ...added].map(forkOf).sort((a, b) => a.block - b.block);
-  const last = law.length > 0 && accepted.length === 0 ? law.map(forkOf) : accepted;
+  const last = inForce.length > 0 && accepted.length === 0 ? inForce.map(forkOf) : accepted;
   if (last !== accepted)
     refusals.push(
       'The only remaining transition cannot be removed: a node that has had a transition does not start without one.',
@@ -82,7 +82,7 @@ export function decideForks(input: ForkInput): ForkDecision {
 }
 
 /** Recovers the accepted transitions without a status: those that are both declared and stored. */
-function lawOf({ declared, stored }: ForkInput): readonly Fork[] {
+function recoverAccepted({ declared, stored }: ForkInput): readonly Fork[] {
   return declared.filter((fork) => stored.has(forkKey(fork)));
 }
 

@@ -44,14 +44,14 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
 
 /** Returns the highest reported block, and the current head estimated at one block per period since each report. */
 function headOf({ consortium, nodes, now }: Observation, genesis: KnownGenesis): { reported?: number; head?: number } {
-  const seen = nodes.flatMap(({ quorumNode }) => quorumNode?.status?.lastBlock ?? []);
-  if (seen.length === 0) return {};
-  const heads = seen.map(({ number, time }) => {
+  const reports = nodes.flatMap(({ quorumNode }) => quorumNode?.status?.lastBlock ?? []);
+  if (reports.length === 0) return {};
+  const heads = reports.map(({ number, time }) => {
     const { blockPeriodSeconds } = timingInForce(consortium, number, genesis.consensus);
     const seconds = Math.max(0, now.getTime() - Date.parse(time)) / 1000;
     return number + Math.floor((Number.isNaN(seconds) ? 0 : seconds) / blockPeriodSeconds);
   });
-  return { reported: Math.max(...seen.map(({ number }) => number)), head: Math.max(...heads) };
+  return { reported: Math.max(...reports.map(({ number }) => number)), head: Math.max(...heads) };
 }
 
 /**

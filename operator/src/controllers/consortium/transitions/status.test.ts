@@ -1,5 +1,5 @@
 import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
-import { createAuthority } from '@quorum-operator/common/formats/x509.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consortium, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
@@ -16,8 +16,8 @@ let given: ConsortiumStatus;
 let target: string;
 
 beforeAll(async () => {
-  caPem = (await createAuthority({ commonName: 'demo', now, days: 3650 })).certificatePem;
-  given = told(network(10, () => 'old')).status;
+  caPem = (await createCa({ commonName: 'demo', now, days: 3650 })).certificatePem;
+  given = transitionState(network(10, () => 'old')).status;
   target = given.chainConfiguration!.configHash;
 });
 
@@ -32,10 +32,10 @@ function network(
   const genesis = resolveGenesis(base);
   return {
     ...base,
-    operatorAuthority: { ...base.operatorAuthority, caPem },
+    operatorCa: { ...base.operatorCa, caPem },
     organizations: base.organizations.map((one) => ({
       ...one,
-      authority: { kind: 'present', value: caPem },
+      ca: { kind: 'present', value: caPem },
       genesis: genesis.kind === 'known' ? genesis.text : undefined,
     })),
     nodes: base.nodes.map((node, index) => ({
@@ -52,7 +52,7 @@ function network(
   };
 }
 
-function told(observation: Observation) {
+function transitionState(observation: Observation) {
   const status = statusOf(observation, decide(observation));
   const { status: value, reason, message } = getCondition(status.conditions, 'TransitionReady') ?? {};
   return { status, value, reason, message };
@@ -60,7 +60,7 @@ function told(observation: Observation) {
 
 describe('TransitionReady', () => {
   it('names the nodes that do not report the new configuration', () => {
-    const { value, reason, message, status } = told(network(10, (index) => (index < 2 ? target : 'old')));
+    const { value, reason, message, status } = transitionState(network(10, (index) => (index < 2 ? target : 'old')));
     expect([value, reason]).toEqual(['False', 'TransitionUnconfirmed']);
     expect(message).toMatch(/demo-charlie\/charlie-validator, demo-delta\/delta-validator\.$/);
     expect(status.chainConfiguration).toMatchObject({
@@ -71,17 +71,17 @@ describe('TransitionReady', () => {
   });
 
   it('is True when every node reports the new configuration', () => {
-    expect(told(network(10, () => target))).toMatchObject({ value: 'True', reason: 'TransitionConfirmed' });
+    expect(transitionState(network(10, () => target))).toMatchObject({ value: 'True', reason: 'TransitionConfirmed' });
   });
 
   it('is TransitionImminent when less time is left than a rollout takes', () => {
     const near = network(1990, (index) => (index ? target : 'old'), { status: given });
-    expect(told(near)).toMatchObject({ value: 'False', reason: 'TransitionImminent' });
+    expect(transitionState(near)).toMatchObject({ value: 'False', reason: 'TransitionImminent' });
   });
 
   it('is TransitionMissed when the block passes while a node lacks the transition', () => {
     const past = network(2001, (index) => (index ? target : 'old'), { status: given });
-    const { reason, message, status } = told(past);
+    const { reason, message, status } = transitionState(past);
     expect(reason).toBe('TransitionMissed');
     expect(message).toMatch(/demo-alpha\/alpha-validator\.$/);
     expect(status.transitions).toEqual([{ ...transition, passed: true }]);
@@ -89,18 +89,21 @@ describe('TransitionReady', () => {
   });
 
   it('refuses a transition that is too soon and leaves the nodes on the genesis', () => {
-    const { value, reason, status } = told(network(1990, () => 'old'));
+    const { value, reason, status } = transitionState(network(1990, () => 'old'));
     expect([value, reason]).toEqual(['False', 'TransitionRefused']);
     expect(status.chainConfiguration?.configMap).toBe('demo-genesis');
     expect(getCondition(status.conditions, 'Stalled')).toMatchObject({ status: 'True', reason });
   });
 
   it('stays refused while recreated nodes have not reported the chain height', () => {
-    const { status } = told(network(1990, () => 'old'));
+    const { status } = transitionState(network(1990, () => 'old'));
     const again = (hash?: string) => {
       const genesis = { ...status.genesis!, ...(hash ? { hash } : {}) };
       const known = network(1990, () => 'old', { status: { ...status, genesis } });
-      return told({ ...known, nodes: known.nodes.map((node) => ({ ...node, quorumNode: quorumNode(false) })) });
+      return transitionState({
+        ...known,
+        nodes: known.nodes.map((node) => ({ ...node, quorumNode: quorumNode(false) })),
+      });
     };
     expect(again('0x01')).toMatchObject({
       reason: 'TransitionRefused',
@@ -111,31 +114,31 @@ describe('TransitionReady', () => {
   });
 
   it('waits for remote organizations to appear in confirmedBy', () => {
-    const elsewhere = {
+    const remote = {
       name: 'echo',
       hosted: false,
       remote: { enodes: [`enode://${'ab'.repeat(64)}@10.0.0.1:30303`] },
     };
-    const organizations = [...consortium().spec.organizations, elsewhere];
-    const withWord = (confirmedBy: string[]) => ({ organizations, transitions: [{ ...transition, confirmedBy }] });
-    const silent = told(network(10, () => target, { spec: withWord([]) }));
-    expect(silent).toMatchObject({ value: 'False', message: expect.stringMatching(/organization echo\.$/) });
-    expect(told(network(10, () => target, { spec: withWord(['echo']) })).value).toBe('True');
+    const organizations = [...consortium().spec.organizations, remote];
+    const confirmed = (confirmedBy: string[]) => ({ organizations, transitions: [{ ...transition, confirmedBy }] });
+    const unconfirmed = transitionState(network(10, () => target, { spec: confirmed([]) }));
+    expect(unconfirmed).toMatchObject({ value: 'False', message: expect.stringMatching(/organization echo\.$/) });
+    expect(transitionState(network(10, () => target, { spec: confirmed(['echo']) })).value).toBe('True');
   });
 
   it('needs a longer lead time when restarts take turns with remote validators', () => {
     const { organizations, validators } = consortium().spec;
     const enode = `enode://${'ab'.repeat(64)}@10.0.0.1:30303`;
-    const elsewhere = {
+    const remote = {
       organizations: [...organizations, { name: 'echo', hosted: false, remote: { enodes: [enode] } }],
       validators: [...validators.slice(1), { organization: 'echo', address: `0x${'ab'.repeat(20)}`, enode }],
     };
-    expect(told(network(1840, () => 'old')).reason).not.toBe('TransitionRefused');
-    expect(told(network(1840, () => 'old', { spec: elsewhere })).reason).toBe('TransitionRefused');
+    expect(transitionState(network(1840, () => 'old')).reason).not.toBe('TransitionRefused');
+    expect(transitionState(network(1840, () => 'old', { spec: remote })).reason).toBe('TransitionRefused');
   });
 
   it('is absent without transitions', () => {
-    expect(told(network(10, () => 'old', { spec: { transitions: undefined } })).value).toBeUndefined();
+    expect(transitionState(network(10, () => 'old', { spec: { transitions: undefined } })).value).toBeUndefined();
   });
 });
 

@@ -8,9 +8,9 @@ import type { ForkPlan } from './plan.ts';
 export const TRANSITION_READY = 'TransitionReady';
 
 /** Maximum number of nodes named in a message. */
-const NAMED = 8;
+const MAX_NAMED = 8;
 
-type Told = Omit<NewCondition, 'observedGeneration'>;
+type TransitionCondition = Omit<NewCondition, 'observedGeneration'>;
 
 /**
  * Lists the hosted nodes that do not report the current chain configuration, and the remote organizations that have not
@@ -26,11 +26,11 @@ export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan)
     const lacks = reported === undefined ? coming : reported !== plan.configuration.configHash;
     return quorumNode && lacks ? [`${namespace}/${name}`] : [];
   });
-  return [...here, ...(coming ? silentOrganizations(consortium, plan) : [])];
+  return [...here, ...(coming ? unconfirmedOrganizations(consortium, plan) : [])];
 }
 
 /** Lists remote organizations that run nodes and are not in `confirmedBy` of every upcoming transition. */
-function silentOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
+function unconfirmedOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
   const blocks = upcoming(plan).map(({ block }) => block);
   return spec.organizations
     .filter(({ hosted, name, remote }) => {
@@ -47,36 +47,40 @@ function upcoming({ accepted, reported = 0 }: ForkPlan): ForkPlan['accepted'] {
 }
 
 /** Builds condition TransitionReady. Returns undefined without transitions. */
-export function transitionReady(observation: Observation, plan: ForkPlan): Told | undefined {
-  const told = (status: Told['status'], reason: Told['reason'], message: string): Told => ({
+export function transitionReady(observation: Observation, plan: ForkPlan): TransitionCondition | undefined {
+  const condition = (
+    status: TransitionCondition['status'],
+    reason: TransitionCondition['reason'],
+    message: string,
+  ): TransitionCondition => ({
     type: TRANSITION_READY,
     status,
     reason,
     message,
   });
-  if (plan.refusal !== undefined) return told('False', transitionReasons.TransitionRefused, plan.refusal);
+  if (plan.refusal !== undefined) return condition('False', transitionReasons.TransitionRefused, plan.refusal);
   if (plan.accepted.length === 0) return undefined;
   const [next] = upcoming(plan);
   const missing = missingNodes(observation, plan);
-  const names = `${missing.slice(0, NAMED).join(', ')}${missing.length > NAMED ? ` and ${missing.length - NAMED} more` : ''}`;
+  const names = `${missing.slice(0, MAX_NAMED).join(', ')}${missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : ''}`;
   if (missing.length === 0) {
     const message = next
       ? `Every node is ready for the transition at block ${next.block}.`
       : `Every node has applied the transition at block ${plan.accepted.at(-1)!.block}.`;
-    return told('True', transitionReasons.TransitionConfirmed, message);
+    return condition('True', transitionReasons.TransitionConfirmed, message);
   }
   if (!next) {
     const message = `The chain has passed the transition at block ${plan.accepted.at(-1)!.block}. Still running without it: ${names}.`;
-    return told('False', transitionReasons.TransitionMissed, message);
+    return condition('False', transitionReasons.TransitionMissed, message);
   }
   const near = next.block - (plan.head ?? 0) <= plan.margin;
   return near
-    ? told(
+    ? condition(
         'False',
         transitionReasons.TransitionImminent,
         `The transition at block ${next.block} is imminent. Still running without it: ${names}. After that block, validators with and without the transition can reject each other's blocks.`,
       )
-    : told(
+    : condition(
         'False',
         transitionReasons.TransitionUnconfirmed,
         `The transition at block ${next.block} is being rolled out. Still running without it: ${names}.`,

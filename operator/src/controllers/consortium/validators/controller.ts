@@ -15,32 +15,32 @@ import {
 } from '../../../domain/directory/directory.ts';
 import { votingReasons } from '../../../domain/reasons/voting.ts';
 import { BY_CONSORTIUM, nodesOf } from '../../../domain/rollout/others.ts';
-import { poll, takeVoteBy, type VotingNode } from '../../../domain/voting/ballot.ts';
+import { poll, takeVoteWith, type VotingNode } from '../../../domain/voting/ballot.ts';
 import { agreedSet, type Voter } from '../../../domain/voting/decide.ts';
-import { type Question, questions } from '../../../domain/voting/elsewhere.ts';
+import { type PendingVote, pendingVotes } from '../../../domain/voting/elsewhere.ts';
 import { RemovalLock } from '../../../domain/voting/removal-lock.ts';
-import { witnesses } from '../../../domain/voting/voters.ts';
-import { type Answer, agreement, findingOf } from '../../../domain/voting/words.ts';
-import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { queryableNodes } from '../../../domain/voting/voters.ts';
+import { agreement, findingOf, type VoteOutcome } from '../../../domain/voting/words.ts';
+import { gatewayTarget } from '../../../domain/workload/door-target.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 
 /** Requeue delays by state, in seconds. Votes land with each block, while users and other clusters take longer. */
-const LOOK_AGAIN = { voting: 3, waiting: 15, agreed: 30 } as const;
+const REQUEUE_SECONDS = { voting: 3, waiting: 15, agreed: 30 } as const;
 
 /** An unresponsive gateway blocks a reconcile for seconds. */
 const CONCURRENCY = 4;
 
 /** Validator set and vote state, as last reported by the hosted nodes. */
-export interface Standing {
+export interface VoteState {
   /** Lowercase addresses of the validator set. Undefined until a node has responded. */
   readonly set?: readonly string[] | undefined;
   readonly condition?: ReturnType<typeof agreement>;
 }
 
-interface Known {
-  readonly standing: Standing;
+interface VoteHistory {
+  readonly state: VoteState;
   /** Votes in progress at the last reconcile. */
-  readonly voting: readonly Question[];
+  readonly voting: readonly PendingVote[];
   /** Validators that were voted out and may still be connected. */
   readonly out: readonly MemberNode[];
 }
@@ -49,7 +49,7 @@ interface Known {
  * Creates the controller that votes in or out the validators that have no QuorumNode in this cluster, following the
  * Consortium's spec.
  */
-export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere): Controller {
+export function validatorsController(deps: ControllerDeps, votes: RemoteValidatorVotes): Controller {
   const consortiums = deps.informers.of(CONSORTIUMS);
   const nodes = deps.informers.of(QUORUMNODES);
   nodes.addIndexer(BY_CONSORTIUM, ({ spec }) => [spec.consortiumRef.name]);
@@ -61,15 +61,15 @@ export function validatorsController(deps: ControllerDeps, votes: VotesElsewhere
     now: deps.now,
     metrics: deps.client.metrics,
     // Once a deleted QuorumNode is gone, this controller takes over any remaining vote.
-    watches: [{ informer: nodes, keys: goingFrom }],
+    watches: [{ informer: nodes, keys: consortiumOfDeleted }],
     reconcile: async (key, { log }) => {
       const consortium = consortiums.get(key);
-      return consortium ? votes.look(consortium, log) : votes.forget(key.name);
+      return consortium ? votes.reconcile(consortium, log) : votes.forget(key.name);
     },
   });
 }
 
-function goingFrom({ metadata, spec }: QuorumNode): Key[] {
+function consortiumOfDeleted({ metadata, spec }: QuorumNode): Key[] {
   return metadata.deletionTimestamp === undefined ? [] : [{ name: spec.consortiumRef.name }];
 }
 
@@ -77,26 +77,26 @@ function goingFrom({ metadata, spec }: QuorumNode): Key[] {
  * Conducts the votes on remote validators. It keeps only what it reports, and derives the pending votes from the nodes,
  * the spec and the member directory on every reconcile.
  */
-export class VotesElsewhere {
-  readonly #deps: Pick<ControllerDeps, 'informers' | 'doors' | 'events'>;
+export class RemoteValidatorVotes {
+  readonly #deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>;
   readonly #lock: RemovalLock;
-  readonly #known = new Map<string, Known>();
-  #tell: (key: Key) => void = () => undefined;
+  readonly #known = new Map<string, VoteHistory>();
+  #notify: (key: Key) => void = () => undefined;
 
   /** @param lock removal lock shared with the deletion of QuorumNodes */
-  constructor(deps: Pick<ControllerDeps, 'informers' | 'doors' | 'events'>, lock = new RemovalLock()) {
+  constructor(deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
   }
 
   /** @returns undefined until the first reconcile */
-  standing(consortium: string): Standing | undefined {
-    return this.#known.get(consortium)?.standing;
+  state(consortium: string): VoteState | undefined {
+    return this.#known.get(consortium)?.state;
   }
 
   /** @param listener called with a Consortium's key whenever its vote state changes */
-  onNews(listener: (key: Key) => void): void {
-    this.#tell = listener;
+  onChange(listener: (key: Key) => void): void {
+    this.#notify = listener;
   }
 
   forget(consortium: string): Outcome {
@@ -106,17 +106,17 @@ export class VotesElsewhere {
   }
 
   /** Reads the validator set and takes one step towards the declared set. */
-  async look(consortium: Consortium, log: Logger): Promise<Outcome> {
+  async reconcile(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { metadata, spec, status } = consortium;
     if (metadata.deletionTimestamp || spec.suspend) return this.forget(metadata.name);
     // Until the genesis is recorded, the declared validators may not belong to this chain.
     if (!status?.genesis) return { kind: 'done' };
-    const voters = witnesses(this.#deps.informers, this.#nodes(metadata.name));
-    const answers = await poll(this.#deps.doors, voters, log);
+    const voters = queryableNodes(this.#deps.informers, this.#nodes(metadata.name));
+    const answers = await poll(this.#deps.gateways, voters, log);
     const set = agreedSet(answers.filter(({ answer }) => answer !== undefined));
     const directory = this.#directory(metadata.name);
-    if (!directory) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.waiting };
-    const asked = questions({
+    if (!directory) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.waiting };
+    const pending = pendingVotes({
       consortium,
       directory,
       nodes: this.#nodes(metadata.name),
@@ -124,25 +124,25 @@ export class VotesElsewhere {
       proposals: answers.flatMap(({ answer }) => Object.entries(answer?.proposals ?? {})),
       connected: await this.#connected(consortium, set, voters, log),
     });
-    const results = await this.#vote(metadata.name, asked, answers, voters, log);
+    const results = await this.#vote(metadata.name, pending, answers, voters, log);
     return this.#conclude(consortium, directory, set, results, log);
   }
 
   /** Casts the pending votes. Removals run one at a time, under the lock shared with QuorumNode deletions. */
   async #vote(
     consortium: string,
-    asked: readonly Question[],
+    pending: readonly PendingVote[],
     answers: readonly Voter[],
     voters: readonly VotingNode[],
     log: Logger,
-  ): Promise<{ question: Question; answer: Answer }[]> {
-    const results: { question: Question; answer: Answer }[] = [];
-    for (const question of asked) {
+  ): Promise<{ question: PendingVote; answer: VoteOutcome }[]> {
+    const results: { question: PendingVote; answer: VoteOutcome }[] = [];
+    for (const question of pending) {
       const { subject, goal } = question;
       const lockedOut = goal === 'out' && !this.#lock.take(consortium, subject);
-      const answer: Answer = lockedOut
+      const answer: VoteOutcome = lockedOut
         ? { kind: 'locked-out' }
-        : await takeVoteBy(answers, this.#deps.doors, { ...question, voters }, log);
+        : await takeVoteWith(answers, this.#deps.gateways, { ...question, voters }, log);
       if (goal !== 'out' || answer.kind !== 'vote') this.#lock.release(subject);
       results.push({ question, answer });
     }
@@ -153,30 +153,32 @@ export class VotesElsewhere {
     consortium: Consortium,
     directory: MemberDirectory,
     set: readonly string[] | undefined,
-    results: readonly { question: Question; answer: Answer }[],
+    results: readonly { question: PendingVote; answer: VoteOutcome }[],
     log: Logger,
   ): Promise<Outcome> {
     const { name } = consortium.metadata;
     const before = this.#known.get(name);
     const organizations = new Map(allNodes(directory).map(({ address, organization }) => [address, organization]));
     // Until a hosted node reports the validator set, report only removals.
-    const told = set ? results : results.filter(({ question }) => question.goal === 'out');
-    const findings = told.flatMap(({ question, answer }) => findingOf(question, answer, name, organizations) ?? []);
+    const reportable = set ? results : results.filter(({ question }) => question.goal === 'out');
+    const findings = reportable.flatMap(
+      ({ question, answer }) => findingOf(question, answer, name, organizations) ?? [],
+    );
     const voting = results.flatMap(({ question, answer }) => (answer.kind === 'vote' ? question : []));
     for (const { subject } of before?.voting ?? []) {
       if (!results.some(({ question }) => question.subject === subject)) this.#lock.release(subject);
     }
-    if (set) this.#tellEnds(consortium, before?.voting ?? [], set);
-    const standing = { set: set ?? before?.standing.set, condition: agreement(findings) };
-    const out = await this.#hangUp(name, directory, set, before?.out ?? [], log);
-    this.#known.set(name, { standing, voting, out });
-    if (!isDeepStrictEqual(before?.standing, standing)) this.#tell(keyOf(consortium));
+    if (set) this.#emitResults(consortium, before?.voting ?? [], set);
+    const state = { set: set ?? before?.state.set, condition: agreement(findings) };
+    const out = await this.#disconnect(name, directory, set, before?.out ?? [], log);
+    this.#known.set(name, { state, voting, out });
+    if (!isDeepStrictEqual(before?.state, state)) this.#notify(keyOf(consortium));
     const underWay = voting.length > 0 || out.length > 0 || results.some(({ answer }) => answer.kind === 'settle');
-    if (underWay) return { kind: 'requeue', afterSeconds: LOOK_AGAIN.voting };
-    return { kind: 'requeue', afterSeconds: findings.length > 0 ? LOOK_AGAIN.waiting : LOOK_AGAIN.agreed };
+    if (underWay) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.voting };
+    return { kind: 'requeue', afterSeconds: findings.length > 0 ? REQUEUE_SECONDS.waiting : REQUEUE_SECONDS.agreed };
   }
 
-  #tellEnds(consortium: Consortium, voting: readonly Question[], set: readonly string[]): void {
+  #emitResults(consortium: Consortium, voting: readonly PendingVote[], set: readonly string[]): void {
     for (const { subject, goal } of voting) {
       if (set.includes(subject) !== (goal === 'in')) continue;
       const [reason, message] =
@@ -196,7 +198,7 @@ export class VotesElsewhere {
    * @param before validators that were voted out as of the last reconcile
    * @returns validators that are voted out but still in the directory
    */
-  async #hangUp(
+  async #disconnect(
     consortium: string,
     directory: MemberDirectory,
     set: readonly string[] | undefined,
@@ -206,10 +208,11 @@ export class VotesElsewhere {
     if (!set) return before;
     const members = allNodes(directory);
     const gone = before.filter(({ publicKey }) => !members.some((member) => member.publicKey === publicKey));
-    const { informers, doors } = this.#deps;
-    const targets = gone.length > 0 ? this.#nodes(consortium).flatMap((node) => doorTarget(informers, node) ?? []) : [];
+    const { informers, gateways } = this.#deps;
+    const targets =
+      gone.length > 0 ? this.#nodes(consortium).flatMap((node) => gatewayTarget(informers, node) ?? []) : [];
     const calls = gone.flatMap(({ enode }) =>
-      targets.map((target) => doors.consensus(target, 'admin_removePeer', [enode])),
+      targets.map((target) => gateways.consensus(target, 'admin_removePeer', [enode])),
     );
     for (const result of await Promise.allSettled(calls)) {
       if (result.status === 'rejected') log.debug({ err: result.reason }, 'Failed to ask a peer to disconnect');
@@ -230,7 +233,7 @@ export class VotesElsewhere {
     if (!waiting) return new Set();
     const peers = voters.map(async ({ target }) => {
       if (!target) return [];
-      return (await this.#deps.doors.consensus(target, 'admin_peers')) as { readonly id: string }[];
+      return (await this.#deps.gateways.consensus(target, 'admin_peers')) as { readonly id: string }[];
     });
     const answers = await Promise.allSettled(peers);
     return new Set(

@@ -15,7 +15,7 @@ import {
   testMember,
 } from '../../../../test/workload/operator-testing.ts';
 import { allNodes, type MemberNode, storedDirectory } from '../../../domain/directory/directory.ts';
-import { DoorClient, type DoorTarget } from '../../../domain/gateway-client/client.ts';
+import { GatewayClient, type GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { VALIDATORS_AGREED } from '../../../domain/voting/words.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
 import { quorumNodeController } from '../../quorum-node/controller.ts';
@@ -25,8 +25,8 @@ const name = `vo${unique}`;
 const namespace = `${name}-alpha`;
 const NODE = 'alpha-validator';
 const remote = generateNodeKey();
-const here = { organization: 'alpha', node: NODE };
-const elsewhere = {
+const hostedValidator = { organization: 'alpha', node: NODE };
+const remoteValidator = {
   organization: 'echo',
   address: remote.address,
   enode: `enode://${remote.publicKey}@192.0.2.9:30303`,
@@ -35,8 +35,12 @@ const elsewhere = {
 /** Fake chain of one hosted and one remote validator, which records the hosted validator's proposals. */
 const chain: { set: string[]; proposals: Record<string, boolean> } = { set: [], proposals: {} };
 
-class TestDoors extends DoorClient {
-  override async consensus(_: DoorTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
+class TestGateways extends GatewayClient {
+  override async consensus(
+    _: GatewayTarget,
+    method: ConsensusMethod,
+    params: readonly unknown[] = [],
+  ): Promise<unknown> {
     const [address, authorize] = params as [string, boolean];
     if (method === 'istanbul_getSnapshot') return { number: 9, validators: chain.set };
     if (method === 'istanbul_candidates') return { ...chain.proposals };
@@ -59,10 +63,10 @@ const entry = async (): Promise<MemberNode | undefined> => {
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `vo-operator-${unique}`);
-  const doors = new TestDoors({ credentials: () => undefined });
-  operator = await startOperator(apiServer().kubeconfig, `vo-operator-${unique}`, [quorumNodeController], doors);
+  const gateways = new TestGateways({ credentials: () => undefined });
+  operator = await startOperator(apiServer().kubeconfig, `vo-operator-${unique}`, [quorumNodeController], gateways);
   const consortium = testConsortium(name);
-  consortium.spec.validators = [here, elsewhere];
+  consortium.spec.validators = [hostedValidator, remoteValidator];
   consortium.spec.organizations = [{ name: 'alpha' }, { name: 'echo', hosted: false, remote: {} }];
   await client.create(CONSORTIUMS, consortium);
   await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory exists');
@@ -90,7 +94,7 @@ afterAll(async () => {
 });
 
 it('a remote validator removed from the spec stays a peer until it is confirmed and voted out', async () => {
-  await client.patch(CONSORTIUMS, { name }, { spec: { validators: [here] } });
+  await client.patch(CONSORTIUMS, { name }, { spec: { validators: [hostedValidator] } });
   const needed = await eventually(condition, 'the Consortium reports the vote', 40_000);
   expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });
   expect(needed.message).toMatch(/\becho\b.* 1 of 2 /);
@@ -108,6 +112,6 @@ it('a remote validator removed from the spec stays a peer until it is confirmed 
   await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is discarded', 20_000);
   await operator.deps.events.flush();
   const { items } = await client.list(EVENTS, { namespace: 'default' });
-  const told = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);
-  expect(told).toEqual(expect.arrayContaining(['RemovalNeedsConfirmation', 'VotedOut']));
+  const emitted = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);
+  expect(emitted).toEqual(expect.arrayContaining(['RemovalNeedsConfirmation', 'VotedOut']));
 });

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { uids } from '@quorum-operator/common/base/names.ts';
-import { type Authority, createAuthority, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { signer } from '../../../../test/hsm-signer/fixtures.ts';
@@ -54,7 +54,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
   let output = '';
   let port: number;
   let query: (sql: string, who: Caller) => Promise<string>;
-  let trust: Authority;
+  let trust: Ca;
 
   function place(path: string): string {
     return join(folder, path.slice(1));
@@ -91,11 +91,11 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     chmodSync(folder, 0o755);
     port = await freePort();
     const now = new Date();
-    const authority = await createAuthority({ commonName: 'alpha', now, days: 1 });
-    trust = authority;
-    const stranger = await createAuthority({ commonName: 'bravo', now, days: 1 });
+    const ca = await createCa({ commonName: 'alpha', now, days: 1 });
+    trust = ca;
+    const otherCa = await createCa({ commonName: 'bravo', now, days: 1 });
     const tls = await issueCertificate({
-      authority,
+      ca,
       now,
       days: 1,
       commonName: 'db',
@@ -115,7 +115,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       ),
       [`${postgresPaths.tls}/tls.crt`]: tls.certificatePem,
       [`${postgresPaths.tls}/tls.key`]: tls.keyPem,
-      [`${postgresPaths.organizationCa}/ca.crt`]: authority.certificatePem,
+      [`${postgresPaths.organizationCa}/ca.crt`]: ca.certificatePem,
     };
     for (const path of [postgresPaths.config, postgresPaths.tls, postgresPaths.organizationCa]) {
       mkdirSync(place(path), { recursive: true });
@@ -131,13 +131,13 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     chownSync(place(`${postgresPaths.tls}/tls.key`), 0, user.gid);
     chmodSync(place(`${postgresPaths.tls}/tls.key`), 0o440);
 
-    writeFileSync(join(folder, 'ca.crt'), authority.certificatePem);
+    writeFileSync(join(folder, 'ca.crt'), ca.certificatePem);
     query = async (
       sql,
       { certificate, issuer = 'own', role = 'signer', database = 'signer', mode = 'verify-full' },
     ) => {
       const leaf = await issueCertificate({
-        authority: issuer === 'own' ? authority : stranger,
+        ca: issuer === 'own' ? ca : otherCa,
         now,
         days: 1,
         commonName: certificate,
@@ -197,12 +197,12 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
 
   it('reloads its certificate and CA without dropping an open connection', async () => {
     const now = new Date();
-    const fresh = await createAuthority({ commonName: 'alpha', unit: 'since now', now, days: 1 });
-    const issue = (authority: Authority, commonName: string, usage: 'server' | 'client') =>
-      issueCertificate({ authority, now, days: 1, commonName, dnsNames: ['localhost'], usages: [usage] });
+    const fresh = await createCa({ commonName: 'alpha', unit: 'since now', now, days: 1 });
+    const issue = (ca: Ca, commonName: string, usage: 'server' | 'client') =>
+      issueCertificate({ ca, now, days: 1, commonName, dnsNames: ['localhost'], usages: [usage] });
     /** Issues a client certificate and returns the psql arguments that use it. */
-    const caller = async (name: string, authority: Authority, trusted: Authority): Promise<string[]> => {
-      const { certificatePem, keyPem } = await issue(authority, own.certificate, 'client');
+    const caller = async (name: string, ca: Ca, trusted: Ca): Promise<string[]> => {
+      const { certificatePem, keyPem } = await issue(ca, own.certificate, 'client');
       writeFileSync(join(folder, `${name}.crt`), certificatePem);
       writeFileSync(join(folder, `${name}.key`), keyPem, { mode: 0o600 });
       writeFileSync(join(folder, `${name}-ca.crt`), trusted.certificatePem);
@@ -216,13 +216,13 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     const after = await caller('after', fresh, fresh);
 
     const kept = spawn(join(binaries!, 'psql'), before, { cwd: folder, env: {}, stdio: ['pipe', 'pipe', 'inherit'] });
-    let said = '';
-    kept.stdout.on('data', (chunk) => (said += chunk));
-    const ask = async (lines: number) => {
+    let received = '';
+    kept.stdout.on('data', (chunk) => (received += chunk));
+    const queryBackendPid = async (lines: number) => {
       kept.stdin.write('SELECT pg_backend_pid();\n');
-      await vi.waitFor(() => expect(said.match(/\n/g)).toHaveLength(lines), { timeout: 30_000 });
+      await vi.waitFor(() => expect(received.match(/\n/g)).toHaveLength(lines), { timeout: 30_000 });
     };
-    await ask(1);
+    await queryBackendPid(1);
     await expect(once(after)).rejects.toThrow();
 
     // As in a CA rotation: trust both CAs, then renew the server certificate.
@@ -233,8 +233,8 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     await vi.waitFor(() => once(after), { timeout: 30_000, interval: 200 });
     // A client that trusts only the old CA cannot connect, but the open connection survives.
     await expect(once(before)).rejects.toThrow(/certificate/);
-    await ask(2);
-    expect(new Set(said.trim().split('\n')).size).toBe(1);
+    await queryBackendPid(2);
+    expect(new Set(received.trim().split('\n')).size).toBe(1);
     kept.stdin.end();
     writeFileSync(join(folder, 'ca.crt'), fresh.certificatePem);
   });

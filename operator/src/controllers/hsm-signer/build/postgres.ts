@@ -6,7 +6,7 @@ import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
-import { podsHere, policySpec } from '../../../domain/workload/network-policy.ts';
+import { podsInOwnNamespace, policySpec } from '../../../domain/workload/network-policy.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/security.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 import { postgresConfigMap, postgresPaths } from './postgres-config.ts';
@@ -45,9 +45,9 @@ export function postgresService(frame: SignerFrame): Service {
 
 /** Builds NetworkPolicy `<signer>-postgres`, which allows ingress only from this signer's gateways, and no egress. */
 export function postgresNetworkPolicy(frame: SignerFrame): NetworkPolicy {
-  const doors = podsHere({ [labels.signer]: frame.name });
+  const gateways = podsInOwnNamespace({ [labels.signer]: frame.name });
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
-    spec: policySpec(signerSelector(frame, 'postgres'), [{ port: ports.postgres, peers: [doors] }], []),
+    spec: policySpec(signerSelector(frame, 'postgres'), [{ port: ports.postgres, peers: [gateways] }], []),
   });
 }
 

@@ -1,5 +1,5 @@
 import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { DoorConfigInput, OtherDoor } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput, OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
 import type {
   Affinity,
   ConfigMap,
@@ -12,15 +12,15 @@ import type {
 } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../../domain/directory/directory.ts';
 import {
-  DOOR_CONFIG_LABEL,
-  type DoorPlan,
-  doorConfig,
-  doorConfigName,
-  doorPaths,
+  GATEWAY_CONFIG_LABEL,
+  type GatewayPlan,
+  gatewayConfig,
+  gatewayConfigName,
+  gatewayPaths,
 } from '../../../domain/gateway/config.ts';
 import { daemonProcesses } from '../../../domain/gateway/module.ts';
 import { moduleContainers } from '../../../domain/gateway/module-containers.ts';
-import { DOORS_KEY, doorsJson, MEMBERS_KEY, membersJson } from '../../../domain/gateway/peers.ts';
+import { GATEWAYS_KEY, gatewaysJson, MEMBERS_KEY, membersJson } from '../../../domain/gateway/peers.ts';
 import {
   configMap,
   issuersMount,
@@ -38,8 +38,8 @@ import {
   operatorPods,
   type PolicyPeer,
   type PolicyRule,
-  podsHere,
   podsIn,
+  podsInOwnNamespace,
   policySpec,
 } from '../../../domain/workload/network-policy.ts';
 import { podDefaults } from '../../../domain/workload/security.ts';
@@ -56,7 +56,7 @@ const GRACE_SECONDS = 30;
 export interface DeploymentPlan {
   readonly sidecarImage: string;
   /** Has no Tessera. Private payloads go through the gateways of nodes that have one. */
-  readonly door: DoorPlan;
+  readonly gateway: GatewayPlan;
   readonly volumes: SignerVolumes;
   readonly regions: readonly string[];
 }
@@ -84,13 +84,13 @@ function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind:
  * Builds ConfigMap `<signer>-doors` with the gateways of the organization's nodes and the member directory. Both can
  * change without a restart.
  */
-export function doorsConfigMap(
+export function gatewaysConfigMap(
   frame: SignerFrame,
-  doors: readonly OtherDoor[],
+  gateways: readonly OtherGateway[],
   directory: MemberDirectory | undefined,
 ): ConfigMap {
-  return manifest(head(frame, 'v1', 'ConfigMap', objectNames.doors(frame.name)), {
-    data: { [DOORS_KEY]: doorsJson(doors), ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}) },
+  return manifest(head(frame, 'v1', 'ConfigMap', objectNames.gateways(frame.name)), {
+    data: { [GATEWAYS_KEY]: gatewaysJson(gateways), ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}) },
   });
 }
 
@@ -98,9 +98,9 @@ export function doorsConfigMap(
  * Builds the immutable Secret `<signer>-door-<hash>`, so a new configuration changes the pod template. These gateways
  * observe the ledger for the organization, because only they have its database.
  */
-export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): Secret {
-  const config = doorConfig({ ...frame, role: 'Member' }, plan);
-  const own: DoorConfigInput = {
+export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secret {
+  const config = gatewayConfig({ ...frame, role: 'Member' }, plan);
+  const signerConfig: GatewayConfigInput = {
     ...config,
     node: { ...config.node, role: 'Signer' },
     upstream: null,
@@ -111,15 +111,15 @@ export function signerDoorSecret(frame: SignerFrame, plan: DoorPlan): Secret {
       ],
     },
   };
-  const metadata = head(frame, 'v1', 'Secret', doorConfigName(frame.name, own));
+  const metadata = head(frame, 'v1', 'Secret', gatewayConfigName(frame.name, signerConfig));
   return manifest(
-    { ...metadata, labels: { ...metadata.labels, [DOOR_CONFIG_LABEL]: 'door' } },
-    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': stableJson(own) }) },
+    { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: 'door' } },
+    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': stableJson(signerConfig) }) },
   );
 }
 
 /** Builds Deployment `<signer>`, which runs signing gateways without geth. */
-export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): Deployment {
+export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string): Deployment {
   const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
   return manifest(head(frame, 'apps/v1', 'Deployment'), {
     spec: {
@@ -129,27 +129,27 @@ export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, doorS
       // No surge pod: few Kubernetes nodes may be eligible to run the signer.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },
       selector: { matchLabels: signerSelector(frame, 'signer') },
-      template: { metadata: { labels: podLabels }, spec: podSpec(frame, plan, doorSecret) },
+      template: { metadata: { labels: podLabels }, spec: podSpec(frame, plan, gatewaySecret) },
     },
   });
 }
 
-function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): PodSpec {
+function podSpec(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string): PodSpec {
   // The gateway is the pod's main container here, not a native sidecar.
   const { restartPolicy: _, ...container } = sidecarContainer({
     name: 'door',
     image: plan.sidecarImage,
-    configFile: `${doorPaths.config}/door.json`,
+    configFile: `${gatewayPaths.config}/door.json`,
     environment: frame.environment,
     env: [issuersVariable],
     ports: [{ name: 'door', containerPort: ports.door }],
     mounts: [
-      { name: 'door-config', mountPath: doorPaths.config, readOnly: true },
+      { name: 'door-config', mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,
-      { name: 'tls', mountPath: doorPaths.tls, readOnly: true },
-      { name: 'operator-ca', mountPath: doorPaths.operatorCa, readOnly: true },
-      { name: 'organization-ca', mountPath: doorPaths.organizationCa, readOnly: true },
-      { name: 'doors', mountPath: doorPaths.doors, readOnly: true },
+      { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
+      { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
+      { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
+      { name: 'doors', mountPath: gatewayPaths.gateways, readOnly: true },
       { name: 'door-tmp', mountPath: '/tmp' },
       ...signerMounts(plan.volumes),
     ],
@@ -161,12 +161,12 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, doorSecret: string): 
     initContainers: moduleContainers(frame.environment, plan.volumes.module),
     containers: [container],
     volumes: [
-      secret('door-config', doorSecret),
+      secret('door-config', gatewaySecret),
       issuersVolume(frame.name),
       secret('tls', objectNames.tls(frame.name)),
       configMap('operator-ca', objectNames.operatorCa),
       configMap('organization-ca', objectNames.organizationCa),
-      configMap('doors', objectNames.doors(frame.name)),
+      configMap('doors', objectNames.gateways(frame.name)),
       { name: 'door-tmp', emptyDir: { sizeLimit: '64Mi' } },
       ...signerVolumes(plan.volumes),
     ],
@@ -193,20 +193,20 @@ function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
  */
 export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): NetworkPolicy {
   const clients = access.clients.map((client) => podsIn(client.namespace, client.podLabels));
-  const nodes = podsHere({ [labels.component]: 'node', [labels.organization]: frame.organization });
+  const nodes = podsInOwnNamespace({ [labels.component]: 'node', [labels.organization]: frame.organization });
   // Tessera pods call the signer to unseal their keys.
-  const managerLabels = { [labels.component]: 'tessera', [labels.organization]: frame.organization };
-  const transactionManagers = [
-    podsHere(managerLabels),
-    ...(access.tesseraNamespace === undefined ? [] : [podsIn(access.tesseraNamespace, managerLabels)]),
+  const tesseraLabels = { [labels.component]: 'tessera', [labels.organization]: frame.organization };
+  const tesseraPods = [
+    podsInOwnNamespace(tesseraLabels),
+    ...(access.tesseraNamespace === undefined ? [] : [podsIn(access.tesseraNamespace, tesseraLabels)]),
   ];
-  const backups = podsHere({ [labels.component]: 'backup', [labels.organization]: frame.organization });
+  const backups = podsInOwnNamespace({ [labels.component]: 'backup', [labels.organization]: frame.organization });
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
     spec: policySpec(
       signerSelector(frame, 'signer'),
       [
         { port: ports.door, peers: clients },
-        { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...transactionManagers, backups] },
+        { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...tesseraPods, backups] },
       ],
       [{ port: ports.door, peers: [nodes] }, access.database, ...access.hsm],
     ),

@@ -8,18 +8,18 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import { DOOR_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
+import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
 import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
 import { serviceNames } from '../../../domain/workload/service-names.ts';
-import { holds } from '../../../runtime/holds.ts';
+import { matchesDesired } from '../../../runtime/holds.ts';
 import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
 import type { DeploymentReading, SignerObservation } from '../observation.ts';
 import {
-  doorsConfigMap,
+  gatewaysConfigMap,
   signerDeployment,
   signerDisruptionBudget,
-  signerDoorSecret,
+  signerGatewaySecret,
   signerNetworkPolicy,
 } from './build.ts';
 import { deploymentAccessOf, deploymentPlanOf } from './plan.ts';
@@ -37,7 +37,7 @@ export async function applyDeployment(
 ): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentReading, 'deployment' | 'changing'> }> {
   const frame = frameOf(observation.signer);
   const { namespace, name } = frame;
-  const { doors = [], directory } = observation.pods ?? {};
+  const { gateways = [], directory } = observation.pods ?? {};
   if (observation.signer.spec.placement !== 'Deployment') {
     await removeDeployment(deps, frame);
     return { certificates: [], reading: {} };
@@ -53,10 +53,10 @@ export async function applyDeployment(
     owner: frame.owner,
   });
   const plan = deploymentPlanOf(observation);
-  const secret = signerDoorSecret(frame, plan.door);
+  const secret = signerGatewaySecret(frame, plan.gateway);
   await Promise.all([
     apply(deps, NETWORKPOLICIES, signerNetworkPolicy(frame, deploymentAccessOf(observation))),
-    apply(deps, CONFIGMAPS, doorsConfigMap(frame, doors, directory)),
+    apply(deps, CONFIGMAPS, gatewaysConfigMap(frame, gateways, directory)),
     apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(frame)),
     deps.applier.createOnly(SECRETS, secret, cached(deps, SECRETS, namespace, secret.metadata.name)),
   ]);
@@ -68,7 +68,7 @@ export async function applyDeployment(
   const { object, changed } = await apply(deps, DEPLOYMENTS, wanted);
   await removeOldConfigurations(deps, frame, observation);
   // The cached Deployment may predate a change that this process has already applied.
-  const changing = changed || !holds(wanted, object);
+  const changing = changed || !matchesDesired(wanted, object);
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
 
@@ -102,7 +102,7 @@ async function removeOldConfigurations(
     .of(SECRETS)
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
-    .filter(({ metadata }) => metadata.labels?.[labels.component] === 'signer' && metadata.labels[DOOR_CONFIG_LABEL])
+    .filter(({ metadata }) => metadata.labels?.[labels.component] === 'signer' && metadata.labels[GATEWAY_CONFIG_LABEL])
     .filter(({ metadata }) => !named.includes(`"${metadata.name}"`) && olderThanAMinute(metadata, deps.now()));
   for (const { metadata } of old) {
     await deps.client.delete(SECRETS, { namespace, name: metadata.name }, metadata.uid ? { uid: metadata.uid } : {});
@@ -120,7 +120,7 @@ async function removeDeployment(deps: ChildDeps, { namespace, name, owner }: Sig
   await deps.client.delete(DEPLOYMENTS, { namespace, name }, { uid: live.metadata.uid! });
   for (const [type, child] of [
     [NETWORKPOLICIES, name],
-    [CONFIGMAPS, objectNames.doors(name)],
+    [CONFIGMAPS, objectNames.gateways(name)],
     [SECRETS, objectNames.tls(name)],
     [SECRETS, objectNames.issuers(name)],
   ] as const) {

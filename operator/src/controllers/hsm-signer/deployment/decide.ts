@@ -33,7 +33,7 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
 }
 
 /** Whether the status has the token and accounts, from which the pods' configuration is built. */
-export function podsCanBeMade(signer: HsmSigner): boolean {
+export function canCreatePods(signer: HsmSigner): boolean {
   return signer.status?.token !== undefined && (signer.status.accounts ?? []).length > 0;
 }
 

@@ -1,4 +1,4 @@
-import { doorConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { gatewayConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
 import type {
   ConfigMap,
   Deployment,
@@ -20,17 +20,17 @@ import {
   quorumNode,
 } from '../../../../test/quorum-node/testing.ts';
 import { goldenText } from '../../../../test/workload/golden.ts';
-import { carriedSigner } from '../../quorum-node/observation.ts';
-import { accessOf, doorPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../../quorum-node/plan.ts';
+import { inPodSigner } from '../../quorum-node/observation.ts';
+import { accessOf, gatewayPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../../quorum-node/plan.ts';
 import { signerService } from '../build/service.ts';
 import { decide } from '../decide.ts';
 import { frameOf } from '../frame.ts';
 import type { DeploymentReading, SignerObservation } from '../observation.ts';
 import {
-  doorsConfigMap,
+  gatewaysConfigMap,
   signerDeployment,
   signerDisruptionBudget,
-  signerDoorSecret,
+  signerGatewaySecret,
   signerNetworkPolicy,
 } from './build.ts';
 import { podsCondition, podsVerdict } from './decide.ts';
@@ -46,7 +46,7 @@ const reading: DeploymentReading = {
       keys: { kind: 'ok', jwks: { keys: [{ kty: 'EC', crv: 'P-256', kid: 'one', x: 'AA', y: 'AA' }] } },
     },
   ],
-  doors: [
+  gateways: [
     { name: 'alpha-validator', url: 'https://alpha-validator.demo-alpha.svc:8443' },
     { name: 'alpha-member', url: 'https://alpha-member.demo-alpha.svc:8443', tessera: 'alpha-tessera' },
   ],
@@ -69,12 +69,12 @@ function manifests(
 ): [Service, NetworkPolicy, PodDisruptionBudget, ConfigMap, Secret, Deployment] {
   const frame = frameOf(of.signer);
   const plan = deploymentPlanOf(of);
-  const secret = signerDoorSecret(frame, plan.door);
+  const secret = signerGatewaySecret(frame, plan.gateway);
   return [
     signerService(frame),
     signerNetworkPolicy(frame, deploymentAccessOf(of)),
     signerDisruptionBudget(frame),
-    doorsConfigMap(frame, of.pods!.doors, of.pods!.directory),
+    gatewaysConfigMap(frame, of.pods!.gateways, of.pods!.directory),
     secret,
     signerDeployment(frame, plan, secret.metadata.name),
   ];
@@ -84,7 +84,7 @@ it("signer pods run the module's daemon, and their gateways inspect its process"
   const module = { image: 'vendor:1', path: '/opt/vendor/module.so', daemon: { command: ['daemon'] } };
   const [, , , , secret, pods] = manifests(placed({}, { module, token: { pinSecretRef: { name: 'pins' } } }));
   expect(pods.spec.template.spec.initContainers).toMatchObject([{ name: 'hsm-module' }, { name: 'hsm-daemon' }]);
-  const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
+  const config = gatewayConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
   expect(config.evidence.processes).toContainEqual({ container: 'hsm-daemon', uid: 10006 });
 });
 
@@ -106,7 +106,7 @@ describe('a signer with placement Deployment', () => {
 
   it('has a valid gateway configuration with a signer and no geth or Tessera', () => {
     const [, , , , secret] = manifests(placed());
-    const config = doorConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
+    const config = gatewayConfigSchema.parse(JSON.parse(Buffer.from(secret.data!['door.json']!, 'base64').toString()));
     expect(config).toMatchObject({ node: { role: 'Signer' }, upstream: null, signer: { name: 'alpha-signer' } });
     expect(config.tessera).toBeUndefined();
   });
@@ -199,8 +199,8 @@ describe('a node that references a signer with placement Deployment', () => {
   });
 
   it('has no signer in its pod or gateway, and no access to the database', () => {
-    expect(carriedSigner(node)).toBeUndefined();
-    expect(doorPlanOf(node).signer).toBeUndefined();
+    expect(inPodSigner(node)).toBeUndefined();
+    expect(gatewayPlanOf(node).signer).toBeUndefined();
     expect(podPlanOf(node, 'x').signer).toBeUndefined();
     expect(accessOf(node).database).toBeUndefined();
     expect(nodeFrameOf(node).signer).toBeUndefined();

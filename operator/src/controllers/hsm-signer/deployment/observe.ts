@@ -4,7 +4,7 @@ import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, DEPLOYMENTS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import { doorsOf, readDirectory, readGenesis } from '../../../domain/gateway/inputs.ts';
+import { gatewaysOf, readDirectory, readGenesis } from '../../../domain/gateway/inputs.ts';
 import { readIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
 import type { DeploymentReading } from '../observation.ts';
 
@@ -28,7 +28,7 @@ export async function readDeployment(
   return {
     genesis: readGenesis(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
     issuers: await readIssuers(deps, signer, signerIssuers(signer)),
-    doors: doorsOf(nodes, organization, namespace!),
+    gateways: gatewaysOf(nodes, organization, namespace!),
     directory: readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name))),
     deployment: cached(DEPLOYMENTS, name),
     pods: deps.informers

@@ -1,6 +1,6 @@
 import { configuredIssuers } from '../../../domain/gateway/issuers.ts';
 import { moduleSettings } from '../../../domain/gateway/module.ts';
-import { databaseAccess, doorSigner, signerVolumesFor } from '../../../domain/gateway/signer.ts';
+import { databaseAccess, gatewaySigner, signerVolumesFor } from '../../../domain/gateway/signer.ts';
 import { regionsOf } from '../../../domain/workload/affinity.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../../domain/workload/membership.ts';
 import type { SignerObservation } from '../observation.ts';
@@ -13,12 +13,12 @@ export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerO
   const { cors, limits } = signer.spec.rpc;
   return {
     sidecarImage: operator.sidecarImage,
-    door: {
+    gateway: {
       chain: { chainId: genesis.chainId, genesisSha256: genesis.sha256, configHash: genesis.configHash },
       issuers: configuredIssuers(issuers),
       cors,
       limits,
-      signer: doorSigner(signer),
+      signer: gatewaySigner(signer),
     },
     // The replicas share a database, so there is no PVC for an embedded one.
     volumes: signerVolumesFor(signer, operator.defaultSofthsmImage, ''),

@@ -109,9 +109,9 @@ describe('a node that adopts chain data', () => {
     const { config } = JSON.parse(genesis!.data!['genesis.json']!) as { config: object };
     const lines = [`declared=${hash}`, `found=${hash}`, 'head=0000000000000010', 'state=read'];
     await report('taken', [...lines, `config=${JSON.stringify(config)}`]);
-    const made = await eventually(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
-    expect(made.spec.volumeClaimTemplates ?? []).toEqual([]);
-    const { volumes, containers } = made.spec.template.spec;
+    const created = await eventually(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
+    expect(created.spec.volumeClaimTemplates ?? []).toEqual([]);
+    const { volumes, containers } = created.spec.template.spec;
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
     const geth = containers?.find(({ name }) => name === 'geth');
     expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });

@@ -9,7 +9,7 @@ import type { Adoption } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
 import { frameOf } from '../plan.ts';
-import { judge, wasStarted } from './decide.ts';
+import { evaluateAdoption, wasStarted } from './decide.ts';
 import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
 
 type AdoptionDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
@@ -19,7 +19,10 @@ type AdoptionDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
  * read-only.
  * @returns undefined without `spec.adopt`, or while the genesis is unknown
  */
-export async function lookAtData(deps: AdoptionDeps, observation: NodeObservation): Promise<Adoption | undefined> {
+export async function validateAdoptedData(
+  deps: AdoptionDeps,
+  observation: NodeObservation,
+): Promise<Adoption | undefined> {
   const { node, genesis } = observation;
   const image = gethImage(observation);
   const { adopt } = node.spec;
@@ -56,7 +59,7 @@ export async function lookAtData(deps: AdoptionDeps, observation: NodeObservatio
   const report = reportOf(deps, namespace, name);
   const parsed = report === undefined ? undefined : parseReport(report);
   if (!parsed || text === undefined) return unfinished(job, name, claimName, jobTrouble(job, pods));
-  const verdict = judge(parsed, text);
+  const verdict = evaluateAdoption(parsed, text);
   if (verdict.kind !== 'fits') return verdict;
   const { genesisHash, head, message } = verdict;
   const time = deps

@@ -3,7 +3,7 @@ import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { quorumNode, statefulSet } from '../../../../test/quorum-node/testing.ts';
 import { parseReport } from '../../../domain/chain-data/report.ts';
-import { judge, wasStarted } from './decide.ts';
+import { evaluateAdoption, wasStarted } from './decide.ts';
 
 const config = { chainId: 7, qbft: { blockperiodseconds: 2 }, transitions: [{ block: 9, blockperiodseconds: 1 }] };
 const genesis = JSON.stringify({ config, gasLimit: '0x1' });
@@ -32,11 +32,15 @@ describe('a chain data report', () => {
       ...config,
       transitions: [{ ...config.transitions[0], validators: null, validatorcontractaddress: zero }],
     };
-    expect(judge(read(written), genesis)).toMatchObject({ kind: 'fits', genesisHash: `0x${ours}`, head: 42 });
+    expect(evaluateAdoption(read(written), genesis)).toMatchObject({
+      kind: 'fits',
+      genesisHash: `0x${ours}`,
+      head: 42,
+    });
   });
 
   it('mentions contract-based permissioning', () => {
-    const { message } = judge(read(config, { permissions: 'contract' }), genesis);
+    const { message } = evaluateAdoption(read(config, { permissions: 'contract' }), genesis);
     expect(message).toMatch(/permission-config\.json/);
   });
 
@@ -50,14 +54,14 @@ describe('a chain data report', () => {
     [{ isQuorum: false }, 'isQuorum (declared true, found false)'],
     [{ maxCodeSize: 35 }, 'maxCodeSizeConfig (declared none, found [{"block":0,"size":35}])'],
   ])('shows both values of the settings that differ: %j', (settings, difference) => {
-    const verdict = judge(read({ ...config, ...settings }), genesis);
+    const verdict = evaluateAdoption(read({ ...config, ...settings }), genesis);
     expect(verdict).toEqual({ kind: 'refused', message: expect.stringContaining(`: ${difference}.`) });
     expect(verdict.message).toContain('spec.genesis.import');
   });
 
   it('shows only the first differences', () => {
     const transitions = Array.from({ length: 50 }, (_, block) => ({ block, validators: Array(9).fill(address) }));
-    const { message } = judge(read({ ...config, transitions }), genesis);
+    const { message } = evaluateAdoption(read({ ...config, transitions }), genesis);
     expect(message).toContain('; and 47 more.');
     expect(message.length).toBeLessThan(1024);
   });
@@ -85,7 +89,7 @@ describe('a chain data report', () => {
     ],
   ])('is accepted when the data has %s', (_, declared, stored) => {
     const text = JSON.stringify({ config: { ...config, ...declared } });
-    expect(judge(read({ ...config, ...stored }), text).kind).toBe('fits');
+    expect(evaluateAdoption(read({ ...config, ...stored }), text).kind).toBe('fits');
   });
 
   it.each([
@@ -94,14 +98,17 @@ describe('a chain data report', () => {
     ['no config', '{}', 'refused'],
     ['invalid JSON', '{', 'refused'],
   ])('is evaluated against a genesis with %s', (_, text, kind) => {
-    expect(judge(read(config), text).kind).toBe(kind);
+    expect(evaluateAdoption(read(config), text).kind).toBe(kind);
   });
 
   it.each([
     [{ chainId: 7 }, 'Raft'],
     [{ chainId: 7, clique: { period: 5 } }, 'Clique'],
   ])('names the unsupported algorithm of %j', (stored, message) => {
-    expect(judge(read(stored), genesis)).toMatchObject({ kind: 'refused', message: expect.stringContaining(message) });
+    expect(evaluateAdoption(read(stored), genesis)).toMatchObject({
+      kind: 'refused',
+      message: expect.stringContaining(message),
+    });
   });
 
   it.each<[string, object, Record<string, string>, string]>([
@@ -122,7 +129,9 @@ describe('a chain data report', () => {
     ['corrupt', config, { 'config.gz': 'H4sI' }, 'corrupt'],
   ])('can carry a compressed configuration: %s', (_, stored, fields, message) => {
     const packed = gzipSync(JSON.stringify(stored)).toString('base64');
-    expect(judge(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(message);
+    expect(evaluateAdoption(read({}, { config: '', 'config.gz': packed, ...fields }), genesis).message).toContain(
+      message,
+    );
   });
 
   it.each([
@@ -133,14 +142,16 @@ describe('a chain data report', () => {
     ['other', {}, 'refused', 'spec.genesis.import'],
     ['raft', {}, 'refused', 'raft-wal'],
     ['used', {}, 'used', 'geth process'],
-  ])('with state %s gets the matching verdict and message', (state, fields, kind, words) => {
-    const verdict = judge(report({ state, ...fields } as Record<string, string>), genesis);
+  ])('with state %s gets the matching verdict and message', (state, fields, kind, expectedText) => {
+    const verdict = evaluateAdoption(report({ state, ...fields } as Record<string, string>), genesis);
     expect(verdict.kind).toBe(kind);
-    expect(verdict.message).toContain(words);
+    expect(verdict.message).toContain(expectedText);
   });
 
   it('is refused when truncated, and is not parsed without a valid state', () => {
-    expect(judge(report({ state: 'read', declared: ours, config: '{"chainId":7,' }), genesis).kind).toBe('refused');
+    expect(evaluateAdoption(report({ state: 'read', declared: ours, config: '{"chainId":7,' }), genesis).kind).toBe(
+      'refused',
+    );
     expect(parseReport('')).toBeUndefined();
     expect(parseReport('declared=ab')).toBeUndefined();
     expect(parseReport('state=what')).toBeUndefined();

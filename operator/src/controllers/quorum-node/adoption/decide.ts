@@ -34,26 +34,26 @@ const CORRECTABLE = "The Consortium's spec.genesis.import can be corrected until
  * because no hash covers them and `geth init` silently overwrites most of them.
  * @param genesis contents of the node's genesis.json
  */
-export function judge(report: DataReport, genesis: string): AdoptionVerdict {
+export function evaluateAdoption(report: DataReport, genesis: string): AdoptionVerdict {
   const refused = (message: string): AdoptionVerdict => ({
     kind: 'refused',
     message: `${message} Nothing was written.`,
   });
-  const said = report.words === undefined ? '' : ` (${report.words.slice(0, 256)})`;
+  const detail = report.words === undefined ? '' : ` (${report.words.slice(0, 256)})`;
   switch (report.state) {
     case 'invalid':
-      return refused(`geth init rejects the declared genesis${said}. ${CORRECTABLE}`);
+      return refused(`geth init rejects the declared genesis${detail}. ${CORRECTABLE}`);
     case 'raft':
       return refused(
         `The data is from a Raft node: it contains a raft-wal or raft-snap directory. ${UNSUPPORTED.Raft}.`,
       );
     case 'empty':
       return refused(
-        `The volume has no geth/chaindata directory${said}. Set spec.adopt.path to the directory that was geth's --datadir, or remove spec.adopt to start with an empty volume.`,
+        `The volume has no geth/chaindata directory${detail}. Set spec.adopt.path to the directory that was geth's --datadir, or remove spec.adopt to start with an empty volume.`,
       );
     case 'unreadable':
       return refused(
-        `The chain data cannot be opened${said}. The files must be readable by user and group 10001, and geth must have shut down cleanly.`,
+        `The chain data cannot be opened${detail}. The files must be readable by user and group 10001, and geth must have shut down cleanly.`,
       );
     case 'used':
       return {
@@ -66,11 +66,11 @@ export function judge(report: DataReport, genesis: string): AdoptionVerdict {
         `The data is from another network: its block 0 has hash ${report.found ?? 'unknown'}, but the declared genesis has hash ${report.declared ?? 'unknown'}. ${CORRECTABLE}`,
       );
     case 'read':
-      return judgeSettings(report, genesis, refused);
+      return evaluateSettings(report, genesis, refused);
   }
 }
 
-function judgeSettings(
+function evaluateSettings(
   report: DataReport,
   genesis: string,
   refused: (message: string) => AdoptionVerdict,

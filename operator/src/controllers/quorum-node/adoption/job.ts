@@ -26,7 +26,7 @@ export interface AdoptionPlan {
 const ADOPTION_LABEL = 'quorum-operator.io/adoption';
 
 /** TTL of a finished Job, in seconds. Refused data is then validated again by a new Job. */
-const KEPT_SECONDS = 60;
+const JOB_TTL_SECONDS = 60;
 
 /** Derives the Job's name from the genesis, PVC and path, so that changing any of them starts a new Job. */
 export function adoptionJobName({ name }: Pick<NodeFrame, 'name'>, plan: AdoptionPlan): string {
@@ -55,7 +55,7 @@ export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
       spec: {
         backoffLimit: 2,
         activeDeadlineSeconds: 600,
-        ttlSecondsAfterFinished: KEPT_SECONDS,
+        ttlSecondsAfterFinished: JOB_TTL_SECONDS,
         template: {
           metadata: { labels },
           spec: {

@@ -15,16 +15,16 @@ describe('the genesis-init container', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   /** Runs the container's command with a stand-in geth that records its subcommands. */
-  function start(ends: { readonly init?: number; readonly console?: number } = {}): {
+  function start(exitCodes: { readonly init?: number; readonly console?: number } = {}): {
     readonly status: number | null;
     readonly asked: readonly string[];
   } {
     const geth = `#!/bin/sh
 for last; do case "$last" in init|console) asked=$last;; esac; done
 echo $asked >> ${folder}/asked
-[ $asked = console ] && exit ${ends.console ?? 0}
-[ ${ends.init ?? 0} = 0 ] && mkdir -p ${folder}/data/geth/chaindata
-exit ${ends.init ?? 0}
+[ $asked = console ] && exit ${exitCodes.console ?? 0}
+[ ${exitCodes.init ?? 0} = 0 ] && mkdir -p ${folder}/data/geth/chaindata
+exit ${exitCodes.init ?? 0}
 `;
     writeFileSync(join(folder, 'geth'), geth, { mode: 0o755 });
     writeFileSync(join(folder, 'asked'), '');
@@ -63,7 +63,7 @@ exit ${ends.init ?? 0}
       image: 'geth',
       environment: 'Development',
       chainId: 1,
-      transactionManagerUrl: 'https://tessera',
+      tesseraUrl: 'https://tessera',
     });
     const [shell, ...command] = (container.command as string[]).map((part) =>
       part.replaceAll('/data', `${folder}/data`).replace('/config/hold', folder),

@@ -1,7 +1,7 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
 import { COMPRESSED_GENESIS_KEY } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { Container, EnvVar, ResourceRequirements, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import { MANAGER_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
+import { TESSERA_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
 import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
 import { containerResources, type Environment } from '../../../domain/workload/resources.ts';
@@ -27,7 +27,7 @@ const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount => ({
 const tmp: VolumeMount = { name: 'geth-tmp', mountPath: '/tmp' };
 
 /** Disables Tessera. Without the value `ignore`, geth would try to connect to whatever `PRIVATE_CONFIG` names. */
-const NO_TRANSACTION_MANAGER: readonly EnvVar[] = [{ name: 'PRIVATE_CONFIG', value: 'ignore' }];
+const NO_TESSERA: readonly EnvVar[] = [{ name: 'PRIVATE_CONFIG', value: 'ignore' }];
 
 /**
  * Flags for a brief first run without peers, done after `geth init` on a volume without blocks. GoQuorum 24.4.1 sorts
@@ -75,13 +75,7 @@ export const WAIT_FOR_TESSERA = `trap 'exit 1' TERM && while [ -e ${HOLD_FOLDER}
 export function genesisInit(
   plan: Pick<
     GethPlan,
-    | 'image'
-    | 'environment'
-    | 'dataFolder'
-    | 'chainId'
-    | 'compressedGenesis'
-    | 'initializesOnce'
-    | 'transactionManagerUrl'
+    'image' | 'environment' | 'dataFolder' | 'chainId' | 'compressedGenesis' | 'initializesOnce' | 'tesseraUrl'
   >,
 ): Container {
   const links = ['static-nodes.json', 'permissioned-nodes.json'].map(
@@ -91,7 +85,7 @@ export function genesisInit(
   const unpack = plan.compressedGenesis
     ? [`gunzip -c ${gethPaths.genesis}/${COMPRESSED_GENESIS_KEY} > ${genesis}`]
     : [];
-  const usesTessera = plan.transactionManagerUrl !== undefined;
+  const usesTessera = plan.tesseraUrl !== undefined;
   return {
     name: 'genesis-init',
     image: plan.image,
@@ -104,7 +98,7 @@ export function genesisInit(
       ...firstRun(plan.chainId),
     ]),
     args: ['--datadir', gethPaths.data, 'init', genesis],
-    env: NO_TRANSACTION_MANAGER,
+    env: NO_TESSERA,
     ...REPORT_ERRORS,
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources(plan.compressedGenesis ? 'largeGenesis' : 'init', plan.environment),
@@ -155,7 +149,7 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
  * probe.
  */
 export function gethContainer(plan: GethPlan): Container {
-  const member = plan.transactionManagerUrl !== undefined;
+  const member = plan.tesseraUrl !== undefined;
   const clean = `umask 077 && tr -cd 0-9a-fA-F < ${gethPaths.nodekey}/nodekey > ${gethPaths.cleanNodekey}/nodekey`;
   return {
     name: 'geth',
@@ -163,7 +157,7 @@ export function gethContainer(plan: GethPlan): Container {
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand('geth', ['unset HOME', ...(plan.cleanNodeKey ? [`(${clean})`] : [])]),
     args: gethFlags(plan),
-    ...(member ? {} : { env: NO_TRANSACTION_MANAGER }),
+    ...(member ? {} : { env: NO_TESSERA }),
     ...REPORT_ERRORS,
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources('geth', plan.environment, plan.resources),
@@ -185,7 +179,7 @@ export function gethContainer(plan: GethPlan): Container {
       { name: 'nodekey', mountPath: gethPaths.nodekey, readOnly: true },
       ...(plan.cleanNodeKey ? [{ name: 'nodekey-clean', mountPath: gethPaths.cleanNodekey }] : []),
       { name: 'peers', mountPath: gethPaths.peers, readOnly: true },
-      ...(member ? [{ name: MANAGER_TLS_VOLUME, mountPath: gethPaths.ptmTls, readOnly: true }] : []),
+      ...(member ? [{ name: TESSERA_TLS_VOLUME, mountPath: gethPaths.ptmTls, readOnly: true }] : []),
     ],
   };
 }

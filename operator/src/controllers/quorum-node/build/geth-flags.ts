@@ -28,7 +28,7 @@ export interface GethFlagOptions {
   /** IP address at which peers outside the cluster reach the node. */
   readonly externalAddress?: string | undefined;
   /** Tessera's Q2T URL, as `https://host:port`. */
-  readonly transactionManagerUrl?: string | undefined;
+  readonly tesseraUrl?: string | undefined;
   readonly extraArgs?: readonly string[] | undefined;
   /** Defaults to Archive. */
   readonly gcMode?: 'Archive' | 'Full' | undefined;
@@ -91,7 +91,7 @@ export function gethFlags(options: GethFlagOptions): string[] {
     ...['--verbosity', String(options.verbosity)],
     '--log.json',
     ...optionalFlags(options.settings),
-    ...transactionManagerFlags(options.transactionManagerUrl),
+    ...tesseraFlags(options.tesseraUrl),
     ...(options.extraArgs ?? []),
   ];
 }
@@ -126,7 +126,7 @@ function optionalFlags(settings: GethSettings = {}): string[] {
  * geth exits if Tessera times out (code 1 at startup, 112 later), and its default timeouts of 5 s and 1 s are too short
  * on a busy host. A refused connection is still detected immediately.
  */
-function transactionManagerFlags(url: string | undefined): string[] {
+function tesseraFlags(url: string | undefined): string[] {
   if (!url) return [];
   return [
     ...['--ptm.url', url],

@@ -8,8 +8,8 @@ import {
   operatorPods,
   type PolicyPeer,
   type PolicyRule,
-  podsHere,
   podsIn,
+  podsInOwnNamespace,
   policySpec,
   type RemotePeers,
   remotePeers,
@@ -28,7 +28,7 @@ export interface NodeAccess {
   /** Whether the node accepts peers from outside the cluster. */
   readonly exposed: boolean;
   /** TesseraNodes that the node uses. There are two while it switches between them. */
-  readonly managers: readonly { readonly name: string; readonly namespace: string }[];
+  readonly tesseras: readonly { readonly name: string; readonly namespace: string }[];
   /** The organization's separate Tessera namespace, if any. */
   readonly tesseraNamespace?: string | undefined;
   /** Egress destination of the signer's database. */
@@ -44,8 +44,8 @@ export interface NodeAccess {
  */
 export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): NetworkPolicy {
   const own = (component: string) =>
-    podsHere({ [labels.component]: component, [labels.organization]: frame.organization });
-  const managers = [
+    podsInOwnNamespace({ [labels.component]: component, [labels.organization]: frame.organization });
+  const tesseraPeers = [
     own('tessera'),
     ...(access.tesseraNamespace === undefined
       ? []
@@ -72,7 +72,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
           // A signing gateway unseals keys for its organization's Tessera and serves its database to backups.
           {
             port: ports.ops,
-            peers: [operatorPods(access.operatorNamespace), ...(frame.signer ? [...managers, own('backup')] : [])],
+            peers: [operatorPods(access.operatorNamespace), ...(frame.signer ? [...tesseraPeers, own('backup')] : [])],
           },
           { port: ports.peer, peers: [members, ...remote] },
         ],
@@ -80,7 +80,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
           { port: ports.peer, peers: [members] },
           ...remotePeers(access.remote),
           { port: ports.door, peers: [ownNodes] },
-          { port: ports.tesseraQ2T, peers: access.managers.map((manager) => managerPods(frame, manager)) },
+          { port: ports.tesseraQ2T, peers: access.tesseras.map((tessera) => tesseraPods(frame, tessera)) },
           ...(access.database ? [{ port: access.database.port, peers: access.database.peers }] : []),
           ...access.hsm,
         ],
@@ -89,7 +89,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
   );
 }
 
-function managerPods(frame: NodeFrame, { name, namespace }: NodeAccess['managers'][number]): PolicyPeer {
+function tesseraPods(frame: NodeFrame, { name, namespace }: NodeAccess['tesseras'][number]): PolicyPeer {
   const podLabels = selectorLabels({ instance: name, component: 'tessera' });
-  return namespace === frame.namespace ? podsHere(podLabels) : podsIn(namespace, podLabels);
+  return namespace === frame.namespace ? podsInOwnNamespace(podLabels) : podsIn(namespace, podLabels);
 }

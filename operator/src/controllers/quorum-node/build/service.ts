@@ -8,7 +8,7 @@ import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
  * Builds Service `<node>`, with the gateway port for applications and the ops port for monitoring. It includes unready
  * pods: while geth is down, the gateway forwards to the organization's other nodes.
  */
-export function doorService(frame: NodeFrame): Service {
+export function gatewayService(frame: NodeFrame): Service {
   return manifest(
     {
       apiVersion: 'v1',

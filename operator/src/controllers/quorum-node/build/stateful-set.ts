@@ -6,7 +6,7 @@ import type {
   StatefulSet,
   Volume,
 } from '@quorum-operator/common/kube/manifests.ts';
-import { doorPaths } from '../../../domain/gateway/config.ts';
+import { gatewayPaths } from '../../../domain/gateway/config.ts';
 import { moduleContainers } from '../../../domain/gateway/module-containers.ts';
 import {
   configMap,
@@ -19,7 +19,7 @@ import {
   signerVolumes,
 } from '../../../domain/gateway/volumes.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
-import { MANAGER_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
+import { TESSERA_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
 import { podAffinity } from '../../../domain/workload/affinity.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { claimLabels, frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
@@ -41,15 +41,15 @@ export interface PodPlan
   readonly genesisConfigMap?: string | undefined;
   readonly verbosity: number;
   readonly externalAddress?: string | undefined;
-  readonly transactionManagerUrl?: string | undefined;
+  readonly tesseraUrl?: string | undefined;
   /** Secret with the client certificate that the node presents to Tessera. */
-  readonly transactionManagerSecret?: string | undefined;
+  readonly tesseraSecret?: string | undefined;
   /** Fingerprints of the client certificate and trusted CAs, which geth reads only at startup. */
-  readonly transactionManagerTls?: { readonly fingerprint: string; readonly trusts: string } | undefined;
+  readonly tesseraTls?: { readonly fingerprint: string; readonly trusts: string } | undefined;
   readonly extraArgs?: readonly string[] | undefined;
   readonly gcMode?: 'Archive' | 'Full' | undefined;
   readonly resources?: ResourceRequirements | undefined;
-  readonly doorConfigSecret: string;
+  readonly gatewayConfigSecret: string;
   readonly signer?: SignerVolumes | undefined;
   readonly storage: { readonly size: string; readonly storageClassName?: string | undefined };
   /** Existing chain data, used in place or copied at the first start. */
@@ -76,7 +76,7 @@ export const GENERATION_ANNOTATION = 'quorum-operator.io/node-generation';
 export const IMAGES_ANNOTATION = 'quorum-operator.io/images';
 
 /** Joins a node's two images into one string for comparing nodes. */
-export const imagesWord = ({ geth, sidecar }: PodPlan['images']) => `${geth} ${sidecar}`;
+export const imagesKey = ({ geth, sidecar }: PodPlan['images']) => `${geth} ${sidecar}`;
 
 const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
 
@@ -94,7 +94,7 @@ export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
       labels: frameLabels(frame),
       annotations: {
         [GENERATION_ANNOTATION]: String(frame.owner.metadata.generation),
-        [IMAGES_ANNOTATION]: imagesWord(plan.images),
+        [IMAGES_ANNOTATION]: imagesKey(plan.images),
       },
       owner: frame.owner,
     },
@@ -118,13 +118,13 @@ export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
 }
 
 /** Pod annotations that force a restart when the genesis or the certificates that geth reads at startup change. */
-function annotations({ genesisSha256, transactionManagerTls }: PodPlan): Record<string, string> {
+function annotations({ genesisSha256, tesseraTls }: PodPlan): Record<string, string> {
   return {
     [GENESIS_ANNOTATION]: genesisSha256,
-    ...(transactionManagerTls
+    ...(tesseraTls
       ? {
-          [CERTIFICATE_ANNOTATION]: transactionManagerTls.fingerprint,
-          [TRUSTS_ANNOTATION]: transactionManagerTls.trusts,
+          [CERTIFICATE_ANNOTATION]: tesseraTls.fingerprint,
+          [TRUSTS_ANNOTATION]: tesseraTls.trusts,
         }
       : {}),
   };
@@ -144,7 +144,7 @@ function podSpec(frame: NodeFrame, plan: PodPlan): PodSpec {
     // The gateway starts before `geth init` runs, and waits for geth on its own.
     initContainers: [
       ...(plan.signer ? moduleContainers(frame.environment, plan.signer.module) : []),
-      door(frame, plan),
+      gatewayContainer(frame, plan),
       ...(plan.adopt?.mode === 'Copy' ? [dataCopy(geth, plan.adopt.path)] : []),
       genesisInit(geth),
     ],
@@ -153,24 +153,24 @@ function podSpec(frame: NodeFrame, plan: PodPlan): PodSpec {
   };
 }
 
-function door(frame: NodeFrame, plan: PodPlan): Container {
+function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
   return sidecarContainer({
     name: 'door',
     image: plan.images.sidecar,
-    configFile: `${doorPaths.config}/door.json`,
+    configFile: `${gatewayPaths.config}/door.json`,
     environment: frame.environment,
     env: [issuersVariable],
     ports: [{ name: 'door', containerPort: ports.door }],
     mounts: [
-      { name: 'door-config', mountPath: doorPaths.config, readOnly: true },
+      { name: 'door-config', mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,
-      { name: 'tls', mountPath: doorPaths.tls, readOnly: true },
-      { name: 'operator-ca', mountPath: doorPaths.operatorCa, readOnly: true },
-      { name: 'organization-ca', mountPath: doorPaths.organizationCa, readOnly: true },
-      { name: 'peers', mountPath: doorPaths.doors, readOnly: true },
+      { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
+      { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
+      { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
+      { name: 'peers', mountPath: gatewayPaths.gateways, readOnly: true },
       { name: 'door-tmp', mountPath: '/tmp' },
-      ...(plan.transactionManagerUrl
-        ? [{ name: MANAGER_TLS_VOLUME, mountPath: doorPaths.transactionManagerTls, readOnly: true }]
+      ...(plan.tesseraUrl
+        ? [{ name: TESSERA_TLS_VOLUME, mountPath: gatewayPaths.transactionManagerTls, readOnly: true }]
         : []),
       ...(plan.signer ? signerMounts(plan.signer) : []),
     ],
@@ -187,8 +187,8 @@ function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
     ...(plan.adopt ? [adoptedVolume(plan.adopt)] : []),
     { name: 'keystore', emptyDir: { sizeLimit: '1Mi' } },
     { name: 'geth-tmp', emptyDir: { sizeLimit: '64Mi' } },
-    ...(plan.transactionManagerSecret ? [secret(MANAGER_TLS_VOLUME, plan.transactionManagerSecret)] : []),
-    secret('door-config', plan.doorConfigSecret),
+    ...(plan.tesseraSecret ? [secret(TESSERA_TLS_VOLUME, plan.tesseraSecret)] : []),
+    secret('door-config', plan.gatewayConfigSecret),
     issuersVolume(frame.name),
     secret('tls', objectNames.tls(frame.name)),
     configMap('operator-ca', objectNames.operatorCa),

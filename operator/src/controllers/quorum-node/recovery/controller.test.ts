@@ -19,8 +19,8 @@ import {
   statefulSet,
 } from '../../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
-import { DoorError } from '../../../domain/gateway-client/errors.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
+import { GatewayError } from '../../../domain/gateway-client/errors.ts';
 import { PROGRESS_CONDITION } from '../../../domain/reasons/consortium.ts';
 import { nextHaltedTurn } from '../../../domain/rollout/pace.ts';
 import type { EventNote } from '../../../runtime/events.ts';
@@ -30,7 +30,7 @@ const log = pino({ level: 'silent' });
 const others = (name: string) => organizations.filter((one) => one !== name).map((one) => identities[one].publicKey);
 
 /** Gateway status of each organization's validator. Undefined means that the gateway is unreachable. */
-let says: Record<string, Partial<NodeStatus> | undefined>;
+let statuses: Record<string, Partial<NodeStatus> | undefined>;
 let sealing: 'True' | 'False';
 let startedAt: Record<string, string>;
 let now: number;
@@ -50,7 +50,7 @@ let ahead: number;
 /** Latency of reading the Lease, in milliseconds. */
 let leaseTakes: number;
 let nodeChanges: Record<string, { spec?: object; status?: object }>;
-let told: object;
+let consortiumStatus: object;
 /** Extra nodes in a namespace that is not prepared. */
 let strays: QuorumNode[];
 
@@ -104,13 +104,13 @@ const deps = {
       lease = { ...lease!, metadata: { ...lease!.metadata, ...metadata }, spec };
     },
   },
-  doors: {
-    status: async ({ servername }: DoorTarget) => {
-      const answer = says[organizationOf(servername)];
-      if (!answer) throw new DoorError('unreachable', 'no');
+  gateways: {
+    status: async ({ servername }: GatewayTarget) => {
+      const answer = statuses[organizationOf(servername)];
+      if (!answer) throw new GatewayError('unreachable', 'no');
       return { ...answer, time: new Date(now - ahead).toISOString() };
     },
-    consensus: async ({ servername }: DoorTarget, method: string) => dialled.push(`${servername} ${method}`),
+    consensus: async ({ servername }: GatewayTarget, method: string) => dialled.push(`${servername} ${method}`),
   },
   informers: {
     of: (type: ResourceType) => ({
@@ -130,13 +130,13 @@ const deps = {
 
 const consortium = (change: Record<string, unknown> = {}): Consortium => {
   const demo = demoConsortium(change);
-  return { ...demo, status: { ...told, conditions } } as unknown as Consortium;
+  return { ...demo, status: { ...consortiumStatus, conditions } } as unknown as Consortium;
 };
 
 /** Reconciles every five simulated seconds for the given duration. */
 async function watch(recovery: Recovery, seconds: number, change: Record<string, unknown> = {}): Promise<void> {
   for (let passed = 0; passed <= seconds; passed += 5) {
-    await recovery.look(consortium(change), log);
+    await recovery.reconcile(consortium(change), log);
     now += 5_000;
   }
 }
@@ -147,25 +147,25 @@ beforeEach(() => {
   now = NOW.getTime();
   sealing = 'False';
   [events, conditions, deleted, dialled] = [[], [], [], []];
-  [revisions, newest, nodeChanges, told, strays] = [{}, {}, {}, {}, []];
+  [revisions, newest, nodeChanges, consortiumStatus, strays] = [{}, {}, {}, {}, []];
   [comesBack, lease, leaseTakes, ahead] = [false, undefined, 0, 0];
-  says = Object.fromEntries(organizations.map((name) => [name, status(name)]));
+  statuses = Object.fromEntries(organizations.map((name) => [name, status(name)]));
   startedAt = Object.fromEntries(organizations.map((name) => [name, '2026-03-01T10:00:00Z']));
 });
 
 describe('halt recovery', () => {
   it('queries no gateway while every node has recent blocks', async () => {
     sealing = 'True';
-    says = {};
-    expect(await new Recovery(deps).look(consortium(), log)).toEqual({ kind: 'done' });
+    statuses = {};
+    expect(await new Recovery(deps).reconcile(consortium(), log)).toEqual({ kind: 'done' });
     expect(conditions).toEqual([]);
   });
 
   it('names the missing validators and restarts nothing when a quorum is not running', async () => {
-    for (const gone of ['charlie', 'delta']) says[gone] = undefined;
+    for (const gone of ['charlie', 'delta']) statuses[gone] = undefined;
     for (const up of ['alpha', 'bravo'] as const) {
       const peer = up === 'alpha' ? 'bravo' : 'alpha';
-      says[up] = status(up, { peerIds: [identities[peer].publicKey] });
+      statuses[up] = status(up, { peerIds: [identities[peer].publicKey] });
     }
     await watch(new Recovery(deps), 300);
     expect(progress()).toMatchObject({ status: 'False', reason: 'ValidatorsMissing' });
@@ -182,7 +182,7 @@ describe('halt recovery', () => {
       delta: 'charlie',
     };
     for (const [name, peer] of Object.entries(pairs))
-      says[name] = status(name, { peerIds: [identities[peer].publicKey] });
+      statuses[name] = status(name, { peerIds: [identities[peer].publicKey] });
     await watch(new Recovery(deps), 30);
     expect(progress()).toMatchObject({ reason: 'ValidatorsDisconnected' });
     expect(dialled).toContain('alpha-validator.demo-alpha.svc admin_addPeer');
@@ -202,7 +202,7 @@ describe('halt recovery', () => {
     await watch(recovery, 10);
     expect(deleted).toEqual(['alpha-validator-0', 'bravo-validator-0']);
     expect(progress()).toMatchObject({ status: 'False', reason: 'ChainHalted' });
-    for (const name of organizations) says[name] = status(name, { blockTime: now / 1000 });
+    for (const name of organizations) statuses[name] = status(name, { blockTime: now / 1000 });
     await watch(recovery, 0);
     expect(progress()).toMatchObject({ status: 'True', reason: 'BlocksArrive' });
     expect(reasonsOf()).toEqual(['ChainHalted', 'RecoveryRestart', 'RecoveryRestart', 'BlocksArrive']);
@@ -223,11 +223,11 @@ describe('halt recovery', () => {
   });
 
   it('does not report a halt that ends within seconds', async () => {
-    for (const gone of ['charlie', 'delta']) says[gone] = undefined;
-    for (const up of ['alpha', 'bravo']) says[up] = status(up, { peerIds: [] });
+    for (const gone of ['charlie', 'delta']) statuses[gone] = undefined;
+    for (const up of ['alpha', 'bravo']) statuses[up] = status(up, { peerIds: [] });
     const recovery = new Recovery(deps);
     await watch(recovery, 5);
-    for (const name of organizations) says[name] = status(name, { blockTime: now / 1000 });
+    for (const name of organizations) statuses[name] = status(name, { blockTime: now / 1000 });
     await watch(recovery, 0);
     expect(events).toEqual([]);
     expect(conditions).toEqual([]);
@@ -236,17 +236,17 @@ describe('halt recovery', () => {
   it("reports and restarts nothing when only the operator's clock is ahead", async () => {
     ahead = 120_000;
     const recovery = new Recovery(deps);
-    for (let looks = 0; looks < 30; looks += 1) {
+    for (let reconciles = 0; reconciles < 30; reconciles += 1) {
       const blockTime = (now - ahead) / 1000 - 2;
       // One node is catching up, which triggers the check.
-      for (const name of organizations) says[name] = status(name, name === 'delta' ? {} : { blockTime });
+      for (const name of organizations) statuses[name] = status(name, name === 'delta' ? {} : { blockTime });
       await watch(recovery, 0);
     }
     expect([events, deleted]).toEqual([[], []]);
   });
 
   it('does not treat a chain without a first block as halted', async () => {
-    for (const name of organizations) says[name] = status(name, { blockNumber: 0 });
+    for (const name of organizations) statuses[name] = status(name, { blockNumber: 0 });
     await watch(new Recovery(deps), 60);
     expect(events).toEqual([]);
     expect(deleted).toEqual([]);
@@ -259,11 +259,11 @@ describe('an idle imported chain', () => {
 
   it('counts as halted only by the timing of its genesis, and never while that is unknown', async () => {
     const every = (seconds: number) => {
-      for (const name of organizations) says[name] = status(name, { blockTime: now / 1000 - seconds });
+      for (const name of organizations) statuses[name] = status(name, { blockTime: now / 1000 - seconds });
     };
     every(30);
     await watch(new Recovery(deps), 60, change);
-    told = { genesis: { consensus } };
+    consortiumStatus = { genesis: { consensus } };
     every(30);
     await watch(new Recovery(deps), 60, change);
     expect([deleted, events]).toEqual([[], []]);
@@ -291,7 +291,7 @@ describe('restarts that do not help', () => {
     await watch(new Recovery(deps), 600);
     expect(deleted).toHaveLength(12);
 
-    for (const name of organizations) says[name] = status(name, { blockTime: now / 1000 });
+    for (const name of organizations) statuses[name] = status(name, { blockTime: now / 1000 });
     const recovery = new Recovery(deps);
     await watch(recovery, 0);
     expect(progress()).toMatchObject({ status: 'True' });
@@ -347,9 +347,9 @@ describe('a validator stuck in a late round', () => {
   it('gets two minutes to come back before the next validator is restarted', async () => {
     const recovery = new Recovery(deps);
     while (deleted.length === 0) await watch(recovery, 0);
-    says.alpha = undefined;
+    statuses.alpha = undefined;
     for (const one of organizations.slice(1)) {
-      says[one] = status(one, { peerIds: others(one).filter((id) => id !== identities.alpha.publicKey) });
+      statuses[one] = status(one, { peerIds: others(one).filter((id) => id !== identities.alpha.publicKey) });
     }
     await watch(recovery, 90);
     expect(deleted).toEqual(['alpha-validator-0']);
@@ -376,7 +376,7 @@ describe('a halted chain with validators in other clusters', () => {
 
   beforeEach(() => {
     comesBack = true;
-    for (const name of organizations) says[name] = status(name, { validators });
+    for (const name of organizations) statuses[name] = status(name, { validators });
     now += 30_000; // skip the rest of the current turn's restart window
   });
 

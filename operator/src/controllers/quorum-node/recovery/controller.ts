@@ -11,19 +11,19 @@ import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { allNodes, MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../../domain/directory/directory.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../../domain/reasons/consortium.ts';
-import { ConsortiumLock, type Holder } from '../../../domain/rollout/consortium-lock.ts';
+import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consortium-lock.ts';
 import { gethStartedAt, nodesOf } from '../../../domain/rollout/others.ts';
 import { spansClusters } from '../../../domain/rollout/stop-turns.ts';
-import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/door-target.ts';
 import { podName, podRevision } from '../../../domain/workload/pod.ts';
 import { getCondition, setCondition } from '../../../runtime/conditions.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 import { rejectionOf } from '../../../runtime/rejection.ts';
 import { type Diagnosis, diagnose, RESTARTS_OF_ALL, type WatchedValidator } from './decide.ts';
-import { type Found, words } from './words.ts';
+import { type HaltCondition, haltCondition } from './words.ts';
 
 /** Requeue delay while the chain is halted, in seconds. */
-const LOOK_AGAIN = 5;
+const REQUEUE_SECONDS = 5;
 
 /** In-memory state of one consortium's halt. */
 interface Halt {
@@ -39,9 +39,9 @@ interface Halt {
   /** Number of times that all validators were restarted together. */
   restartsOfAll: number;
   /** Node and pod for which recovery last took the rollout lock. */
-  locked?: Pick<Holder, 'node' | 'pod'>;
+  locked?: Pick<LockHolder, 'node' | 'pod'>;
   /** Last reported reason why nothing is restarted. */
-  hindrance?: string;
+  blockedReason?: string;
 }
 
 /** A pod to restart. */
@@ -76,7 +76,7 @@ export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock):
     watches: [{ informer: deps.informers.of(QUORUMNODES), keys: consortiumKey }],
     reconcile: async (key, { log }) => {
       const consortium = consortiums.get(key);
-      return consortium ? recovery.look(consortium, log) : recovery.forget(key.name);
+      return consortium ? recovery.reconcile(consortium, log) : recovery.forget(key.name);
     },
   });
 }
@@ -101,7 +101,7 @@ export class Recovery {
     return { kind: 'done' };
   }
 
-  async look(consortium: Consortium, log: Logger): Promise<Outcome> {
+  async reconcile(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { name } = consortium.metadata;
     if (consortium.metadata.deletionTimestamp || consortium.spec.suspend) return this.forget(name);
     // Without the timing of an imported genesis, an idle chain cannot be distinguished from a halted one.
@@ -112,7 +112,7 @@ export class Recovery {
       return sealing?.status === 'False' || (sealing?.status === 'Unknown' && this.#halts.has(name));
     });
     // Query no gateway while every node has recent blocks.
-    if (!stale && !this.#halts.has(name) && !isToldHalted(consortium)) return { kind: 'done' };
+    if (!stale && !this.#halts.has(name) && !isReportedHalted(consortium)) return { kind: 'done' };
     const watched = await this.#watch(consortium);
     const halt = this.#halts.get(name) ?? {
       actedAt: 0,
@@ -134,7 +134,7 @@ export class Recovery {
     });
     if (diagnosis.kind === 'no-agreement') halt.quorumSince ??= this.#deps.now();
     else delete halt.quorumSince;
-    await this.#tell(consortium, halt, diagnosis, watched.names);
+    await this.#report(consortium, halt, diagnosis, watched.names);
     if (diagnosis.kind === 'alive') {
       this.#halts.delete(name);
       return { kind: 'done' };
@@ -143,9 +143,9 @@ export class Recovery {
     await this.#act(consortium, halt, diagnosis, isAway, log).catch((error: unknown) => {
       const rejection = rejectionOf(error);
       if (!rejection) throw error;
-      this.#hinder(consortium, halt, `the recovery restart was rejected. ${rejection.message}`);
+      this.#reportBlocked(consortium, halt, `the recovery restart was rejected. ${rejection.message}`);
     });
-    return { kind: 'requeue', afterSeconds: LOOK_AGAIN };
+    return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS };
   }
 
   /** Queries every hosted node, and returns their states and the validator set that most of them report. */
@@ -158,7 +158,7 @@ export class Recovery {
     clock: Date;
     names: ReadonlyMap<string, string>;
   }> {
-    const { informers, doors } = this.#deps;
+    const { informers, gateways } = this.#deps;
     const nodes = nodesOf(informers.of(QUORUMNODES), consortium.metadata.name);
     const directory = this.#directory(consortium.metadata.name, nodes);
     const known = directory ? allNodes(directory) : [];
@@ -168,10 +168,10 @@ export class Recovery {
     const clocks = [this.#deps.now().getTime()];
     const watched = await Promise.all(
       nodes.map(async (node): Promise<WatchedValidator> => {
-        const target = doorTarget(informers, node);
+        const target = gatewayTarget(informers, node);
         const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
         const statefulSet = informers.of(STATEFULSETS).get(keyOf(node));
-        const status = target && (await doors.status(target).catch(() => undefined));
+        const status = target && (await gateways.status(target).catch(() => undefined));
         const up = status?.reachable === true;
         if (status?.blockNumber !== undefined) heads.push(status.blockNumber);
         if (status) clocks.push(Date.parse(status.time));
@@ -219,7 +219,7 @@ export class Recovery {
     const { step } = diagnosis;
     if (step.kind === 'held') {
       const nodes = step.nodes.map(({ name, why }) => `${name} (${why})`).join(', ');
-      this.#hinder(consortium, halt, `the validators that need a restart cannot be restarted: ${nodes}.`);
+      this.#reportBlocked(consortium, halt, `the validators that need a restart cannot be restarted: ${nodes}.`);
     }
     const now = this.#deps.now().getTime();
     const rest = isAway ? AWAY_SECONDS : ACTED_SECONDS;
@@ -249,9 +249,9 @@ export class Recovery {
   }
 
   /** Emits an event that explains why nothing is restarted, unless the reason is unchanged. */
-  #hinder(consortium: Consortium, halt: Halt, why: string): void {
-    if (halt.hindrance === why) return;
-    halt.hindrance = why;
+  #reportBlocked(consortium: Consortium, halt: Halt, why: string): void {
+    if (halt.blockedReason === why) return;
+    halt.blockedReason = why;
     const message = `The chain has halted although a quorum is running, and ${why}`;
     this.#deps.events.event(consortium, { type: 'Warning', reason: haltReasons.ChainHalted, message });
   }
@@ -277,40 +277,40 @@ export class Recovery {
   async #take({ metadata }: Consortium, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
     const holder = await this.#lock.holder(metadata.name);
     const isOurs = holder?.node === halt.locked?.node && holder?.pod === halt.locked?.pod;
-    if (holder && !isOurs) return this.#waitsForPerson(holder);
+    if (holder && !isOurs) return this.#needsUserAction(holder);
     const taken = await this.#lock.take(metadata.name, { node, pod: uid, purpose: 'Restart' }, holder);
     if (taken) halt.locked = { node, pod: uid };
     return taken;
   }
 
-  #waitsForPerson({ node }: Holder): boolean {
+  #needsUserAction({ node }: LockHolder): boolean {
     const found = this.#deps.informers.of(QUORUMNODES).get(parseKey(node));
     return !found || found.spec.suspend === true || found.status?.rollout?.phase === 'Failed';
   }
 
   /** Adds every member as a peer on every node. geth then dials immediately instead of twice a minute. */
   async #connect(consortium: string, log: Logger): Promise<void> {
-    const { informers, doors } = this.#deps;
+    const { informers, gateways } = this.#deps;
     const nodes = nodesOf(informers.of(QUORUMNODES), consortium);
     const directory = this.#directory(consortium, nodes);
     const peers = directory ? allNodes(directory) : [];
     const calls = nodes.flatMap((node) => {
-      const target = doorTarget(informers, node);
+      const target = gatewayTarget(informers, node);
       const others = peers.filter(({ address }) => address.toLowerCase() !== node.status?.address?.toLowerCase());
-      return target ? others.map(({ enode }) => doors.consensus(target, 'admin_addPeer', [enode])) : [];
+      return target ? others.map(({ enode }) => gateways.consensus(target, 'admin_addPeer', [enode])) : [];
     });
     const results = await Promise.allSettled(calls);
     log.debug({ asked: results.length }, 'Asked the nodes to connect to each other');
   }
 
   /** Writes condition ChainProgressing, and emits an event when its reason changes. */
-  async #tell(
+  async #report(
     consortium: Consortium,
     halt: Halt,
     diagnosis: Diagnosis,
     names: ReadonlyMap<string, string>,
   ): Promise<void> {
-    const found = words(diagnosis, names);
+    const found = haltCondition(diagnosis, names);
     if (!found) return;
     const conditions = consortium.status?.conditions;
     const before = getCondition(conditions, PROGRESS_CONDITION);
@@ -327,7 +327,7 @@ export class Recovery {
     await this.#write(consortium, found);
   }
 
-  async #write(consortium: Consortium, { status, reason, message }: Found): Promise<void> {
+  async #write(consortium: Consortium, { status, reason, message }: HaltCondition): Promise<void> {
     const condition = {
       type: PROGRESS_CONDITION,
       status,
@@ -340,7 +340,7 @@ export class Recovery {
   }
 }
 
-function isToldHalted({ status }: Consortium): boolean {
+function isReportedHalted({ status }: Consortium): boolean {
   return getCondition(status?.conditions, PROGRESS_CONDITION)?.status === 'False';
 }
 

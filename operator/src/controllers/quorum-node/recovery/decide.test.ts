@@ -174,7 +174,7 @@ describe('the diagnosis of a halt', () => {
 });
 
 /** Simulation of several operators that each host some validators of one chain. */
-interface Scene {
+interface Simulation {
   /** Index of each validator's operator. */
   readonly homes: readonly number[];
   /** Operators that are down. */
@@ -193,7 +193,7 @@ interface Scene {
  * Simulates a halt that no restart ends. Returns every restart, and the most clusters that had a validator down at
  * once.
  */
-function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Scene, seconds: number) {
+function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Simulation, seconds: number) {
   const begin = Date.UTC(2026, 2, 1) / 1000 + offset;
   const all = homes.map((home, index) => ({ home, address: `0x${index}`, from: 0, until: begin - 3600 }));
   const since = new Map<number, Date>();

@@ -143,27 +143,29 @@ function nextStep(input: HaltInput, answering: readonly WatchedValidator[], newe
   const { maxRequestTimeoutSeconds = 0, restartsOfAll = 0, takesTurns = false } = input;
   const tolerated = faultTolerance(validators.length);
   const since = (time: number) => (now.getTime() - time) / 1000;
-  const seats = answering.filter(({ address }) => validators.includes(address));
-  const stayed = seats.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SECONDS * 1000);
-  const started = seats.filter((seat) => !stayed.includes(seat)).map(({ startedAt }) => startedAt!.getTime());
+  const inSet = answering.filter(({ address }) => validators.includes(address));
+  const survivors = inSet.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SECONDS * 1000);
+  const started = inSet
+    .filter((validator) => !survivors.includes(validator))
+    .map(({ startedAt }) => startedAt!.getTime());
   const lastStart = started.length > 0 ? Math.max(...started) : undefined;
   // Allow one round in which returning validators and survivors may converge by themselves.
-  const meeting = stayed.length > tolerated ? secondsToNextRound(input, newest, quorumSince) : 0;
+  const meeting = survivors.length > tolerated ? secondsToNextRound(input, newest, quorumSince) : 0;
   const patience = meeting <= PATIENCE_SECONDS ? meeting : 0;
   const waits = [patience + requestTimeoutSeconds + 4 - since(quorumSince.getTime())];
   // With turns, the schedule already leaves this pause, and waiting longer would miss the next turn.
   if (!takesTurns && lastStart !== undefined && lastStart > quorumSince.getTime()) {
     waits.push(EFFECT_SECONDS - since(lastStart));
   }
-  if (lastStart !== undefined && stayed.length === 0) {
+  if (lastStart !== undefined && survivors.length === 0) {
     const effect = Math.max(60, 2 * maxRequestTimeoutSeconds) * 2 ** restartsOfAll;
     waits.push(Math.max(effect, takesTurns ? haltedTurnsSeconds(validators.length) : 0) - since(lastStart));
   }
   const seconds = Math.ceil(Math.max(...waits));
   if (seconds > 0) return { kind: 'wait', seconds };
-  const all = stayed.length === 0;
+  const all = survivors.length === 0;
   if (all && restartsOfAll >= RESTARTS_OF_ALL) return { kind: 'exhausted' };
-  const candidates = [...(all ? seats : stayed)].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const candidates = [...(all ? inSet : survivors)].sort((a, b) => (a.name < b.name ? -1 : 1));
   const free = candidates.filter(({ heldBack }) => heldBack === undefined);
   if (free.length === 0)
     return { kind: 'held', nodes: candidates.map(({ name, heldBack: why = '' }) => ({ name, why })) };
@@ -178,6 +180,6 @@ function nextStep(input: HaltInput, answering: readonly WatchedValidator[], newe
 
 /** Returns the seconds from `moment` to the end of the survivors' current round. */
 function secondsToNextRound(input: HaltInput, newest: number, moment: Date): number {
-  const standing = (moment.getTime() - newest) / 1000 - input.blockPeriodSeconds;
-  return endOfRound(input, standing) - standing;
+  const haltedSeconds = (moment.getTime() - newest) / 1000 - input.blockPeriodSeconds;
+  return endOfRound(input, haltedSeconds) - haltedSeconds;
 }

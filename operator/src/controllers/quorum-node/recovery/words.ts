@@ -2,13 +2,13 @@ import { haltReasons } from '../../../domain/reasons/consortium.ts';
 import type { Diagnosis } from './decide.ts';
 
 /** Contents of condition ChainProgressing. */
-export interface Found {
+export interface HaltCondition {
   readonly status: 'True' | 'False';
   readonly reason: (typeof haltReasons)[keyof typeof haltReasons];
   readonly message: string;
 }
 
-const persists: Found = {
+const persists: HaltCondition = {
   status: 'False',
   reason: haltReasons.HaltPersists,
   message:
@@ -19,7 +19,7 @@ const persists: Found = {
  * Converts a diagnosis to the ChainProgressing condition. Returns undefined for an unknown diagnosis.
  * @param names node and organization by lowercase address
  */
-export function words(diagnosis: Diagnosis, names: ReadonlyMap<string, string>): Found | undefined {
+export function haltCondition(diagnosis: Diagnosis, names: ReadonlyMap<string, string>): HaltCondition | undefined {
   const named = (addresses: readonly string[]) =>
     addresses
       .map((address) => names.get(address) ?? address)

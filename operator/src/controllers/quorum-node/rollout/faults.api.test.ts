@@ -13,10 +13,10 @@ import {
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
-import { FaultProxy, type SeenRequest } from '@quorum-operator/common/test/fault-proxy.ts';
+import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
-import { SealingDoors } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import { SealingGateways } from '../../../../test/rollout/sealing-doors-fixture.ts';
 import {
   podOf,
   prepareCluster,
@@ -36,36 +36,36 @@ const operatorNamespace = `rf-operator-${unique}`;
 const NODES = { 'alpha-validator': 'Validator', 'alpha-member': 'Member' } as const;
 const names = Object.keys(NODES);
 
-const doors = new SealingDoors();
+const gateways = new SealingGateways();
 
 let client: KubeClient;
 let proxy: FaultProxy;
 /** UIDs of each node's pods in creation order. `away` is the largest number of nodes that had no pod at once. */
-const made = new Map<string, string[]>(names.map((name) => [name, []]));
+const createdPods = new Map<string, string[]>(names.map((name) => [name, []]));
 let away = 0;
-let played = true;
+let simulating = true;
 let kubelet: Promise<void>;
 
 const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const status = (type: ResourceType, name: string, body: object) =>
   client.patch(type, { namespace, name }, { status: body }, { subresource: 'status' });
-const broken = () =>
+const startProxiedOperator = () =>
   startOperator(
     new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) }),
     operatorNamespace,
     [quorumNodeController],
-    doors,
+    gateways,
   );
 
 /**
  * Stands in for the StatefulSet controller and the kubelet: assigns revisions, creates missing pods and marks them
  * running.
  */
-async function play(): Promise<void> {
-  while (played) {
+async function simulateKubelet(): Promise<void> {
+  while (simulating) {
     // Read all pods first, because a pod created below may be back before the next one is deleted.
     const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
-    away = Math.max(away, names.filter((name, index) => !pods[index] && made.get(name)!.length > 0).length);
+    away = Math.max(away, names.filter((name, index) => !pods[index] && createdPods.get(name)!.length > 0).length);
     for (const name of names) {
       const statefulSet = await get(STATEFULSETS, name);
       if (!statefulSet) continue;
@@ -78,7 +78,7 @@ async function play(): Promise<void> {
         await remember(name, updateRevision, statefulSet);
         await status(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
       }
-      if (!(await get(PODS, `${name}-0`))) await makePod(name, statefulSet, updateRevision);
+      if (!(await get(PODS, `${name}-0`))) await createPod(name, statefulSet, updateRevision);
     }
     await sleep(100);
   }
@@ -96,14 +96,14 @@ async function remember(name: string, revision: string, { spec }: StatefulSet): 
   });
 }
 
-async function makePod(name: string, statefulSet: StatefulSet, updateRevision: string): Promise<void> {
+async function createPod(name: string, statefulSet: StatefulSet, updateRevision: string): Promise<void> {
   // Simulate the time that a real pod takes to be recreated.
   await sleep(300);
   const pod = podOf(statefulSet);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
   pod.spec.terminationGracePeriodSeconds = 0;
   const { metadata } = await client.create(PODS, pod);
-  made.get(name)!.push(metadata.uid!);
+  createdPods.get(name)!.push(metadata.uid!);
   const started = { running: { startedAt: '2026-01-01T00:00:00Z' } };
   await status(PODS, `${name}-0`, {
     phase: 'Running',
@@ -123,7 +123,7 @@ async function change(image: string): Promise<void> {
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
   await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
   expect(away, 'nodes without a pod at once').toBeLessThanOrEqual(1);
-  for (const name of names) expect(made.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
+  for (const name of names) expect(createdPods.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
 }
 
 async function isComplete(image: string): Promise<boolean> {
@@ -137,14 +137,14 @@ async function isComplete(image: string): Promise<boolean> {
   return true;
 }
 
-const restarts = () => new Map(names.map((name) => [name, made.get(name)!.length]));
+const restarts = () => new Map(names.map((name) => [name, createdPods.get(name)!.length]));
 
 shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   proxy = await FaultProxy.start(apiServer().kubeconfig);
-  const operator = await broken();
+  const operator = await startProxiedOperator();
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await eventually(
     () => client.get(SECRETS, { namespace, name: 'alpha-validator-nodekey' }),
@@ -158,18 +158,18 @@ beforeAll(async () => {
       testMember(consortium, 'QuorumNode', name, { role, image: 'test.local/quorum:1' }),
     );
   }
-  kubelet = play();
+  kubelet = simulateKubelet();
   const address = await eventually(
     async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
     'the validator has an address',
   );
-  doors.own = address.toLowerCase();
+  gateways.own = address.toLowerCase();
   await eventually(() => isComplete('test.local/quorum:1'), 'both nodes serve', 60_000);
   await operator.stop();
 });
 
 afterAll(async () => {
-  played = false;
+  simulating = false;
   await kubelet;
   await proxy.stop();
   await client.close();
@@ -179,7 +179,7 @@ describe('a rollout', () => {
   it('completes when the operator is repeatedly killed after a few writes', async () => {
     const before = restarts();
     await change('test.local/quorum:killed');
-    const isWrite = ({ method, path }: SeenRequest) => method !== 'GET' && !path.includes('/events');
+    const isWrite = ({ method, path }: RecordedRequest) => method !== 'GET' && !path.includes('/events');
     let lives = 0;
     for (; lives < 60 && !(await isComplete('test.local/quorum:killed')); lives += 1) {
       // Each operator instance gets one to five writes. Every later request fails, as if the process had died.
@@ -190,7 +190,7 @@ describe('a rollout', () => {
         if (isWrite(request)) written += 1;
         return undefined;
       };
-      const operator: TestOperator = await broken();
+      const operator: TestOperator = await startProxiedOperator();
       const deadline = Date.now() + 6_000;
       while (written < allowed && Date.now() < deadline && !(await isComplete('test.local/quorum:killed')))
         await sleep(50);
@@ -206,7 +206,7 @@ describe('a rollout', () => {
 
   it('completes when two operators both act as leader', async () => {
     const before = restarts();
-    const operators = await Promise.all([broken(), broken()]);
+    const operators = await Promise.all([startProxiedOperator(), startProxiedOperator()]);
     await change('test.local/quorum:two');
     await complete('test.local/quorum:two', before);
     await Promise.all(operators.map((operator) => operator.stop()));
@@ -214,10 +214,10 @@ describe('a rollout', () => {
 
   it('completes after a one-minute outage of the API server', async () => {
     const before = restarts();
-    const operator = await broken();
+    const operator = await startProxiedOperator();
     await change('test.local/quorum:away');
     await eventually(
-      async () => names.some((name) => made.get(name)!.length > before.get(name)!),
+      async () => names.some((name) => createdPods.get(name)!.length > before.get(name)!),
       'the first node is being restarted',
       60_000,
     );
@@ -225,7 +225,7 @@ describe('a rollout', () => {
     proxy.cutWatches();
     await sleep(60_000);
     expect(
-      names.every((name) => made.get(name)!.length > before.get(name)!),
+      names.every((name) => createdPods.get(name)!.length > before.get(name)!),
       'the other one waits',
     ).toBe(false);
     proxy.fault = () => undefined;

@@ -2,7 +2,7 @@ import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { Holder } from '../../../domain/rollout/consortium-lock.ts';
+import type { LockHolder } from '../../../domain/rollout/consortium-lock.ts';
 import { podIsReady, podRevision } from '../../../domain/workload/pod.ts';
 import type { NodeObservation } from '../observation.ts';
 
@@ -12,14 +12,14 @@ import type { NodeObservation } from '../observation.ts';
  */
 export function replaceableHolder(
   { informers }: Pick<ControllerDeps, 'informers'>,
-  holder: Holder | undefined,
+  holder: LockHolder | undefined,
   observation: NodeObservation,
-): Holder | undefined {
+): LockHolder | undefined {
   if (!holder || holder.node === keyString(keyOf(observation.node))) return undefined;
   const node = informers.of(QUORUMNODES).get(parseKey(holder.node));
   const failed = node?.status?.rollout?.failed !== undefined;
   const address = node?.status?.address?.toLowerCase() ?? '';
-  const isNew = observation.door?.status?.validators?.includes(address) === false && !node?.status?.validator;
+  const isNew = observation.gateway?.status?.validators?.includes(address) === false && !node?.status?.validator;
   const passes = failed && (node?.spec.role === 'Member' || isNew || isReverting(observation));
   const pod = node && informers.of(PODS).get({ ...keyOf(node), name: `${node.metadata.name}-0` });
   const untouched = node?.spec.suspend === true && pod !== undefined && podIsReady(pod);

@@ -11,7 +11,7 @@ import { podIsReady, podName, podRevision } from '../../../domain/workload/pod.t
 import { getCondition, isTrue } from '../../../runtime/conditions.ts';
 import { APPLIED } from '../../../runtime/rejected-status.ts';
 import type { NodeObservation } from '../observation.ts';
-import { imagesGiven, imagesOf } from './roll-back.ts';
+import { imagesApplied, imagesOf } from './roll-back.ts';
 
 /**
  * Summarizes the consortium's other hosted nodes for decisions about `node`.
@@ -47,7 +47,7 @@ function otherNode(
   const ready = pod !== undefined && podIsReady(pod);
   const outdated = pod !== undefined && statefulSet !== undefined && podRevision(statefulSet, pod) === 'outdated';
   // New images reach a StatefulSet only in the node's turn, which it can get while it serves or waits for the rollout.
-  const changes = pod !== undefined && images !== undefined && imagesGiven(statefulSet) !== images;
+  const changes = pod !== undefined && images !== undefined && imagesApplied(statefulSet) !== images;
   const { status, reason } = getCondition(conditions, 'Ready') ?? {};
   // A rejected write makes a serving node not Ready. It keeps its place, so that new images still reach a member before any validator.
   const isRejected = ready && getCondition(conditions, APPLIED)?.status === 'False';
@@ -59,7 +59,7 @@ function otherNode(
     namespace: node.metadata.namespace!,
     role: node.spec.role,
     address: node.status?.address?.toLowerCase(),
-    seated: node.status?.validator,
+    inValidatorSet: node.status?.validator,
     serving: sound && isTrue(conditions, 'Sealing'),
     silent: sound && getCondition(conditions, 'Sealing')?.reason === reasons.NotProposing,
     restarting: pod !== undefined && (terminating || !ready),

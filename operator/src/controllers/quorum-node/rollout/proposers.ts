@@ -2,13 +2,13 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { nodesOf } from '../../../domain/rollout/others.ts';
-import { blocksTell } from '../../../domain/rollout/pace.ts';
-import type { SealsSeen, Turn } from '../../../domain/rollout/rules.ts';
+import { ranForWholeWindow } from '../../../domain/rollout/pace.ts';
+import type { SealsObservation, Turn } from '../../../domain/rollout/rules.ts';
 import { readSeals, type Seals, sealWindow, silenceCounts, silentValidators } from '../../../domain/rollout/seals.ts';
 import { turnOf } from '../../../domain/rollout/stop-turns.ts';
-import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/door-target.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 
@@ -16,17 +16,17 @@ import type { NodeObservation } from '../observation.ts';
 export async function readProposers(
   deps: ControllerDeps,
   observation: NodeObservation,
-): Promise<SealsSeen | undefined> {
-  const { node, others, consortium, door } = observation;
-  const { informers, doors } = deps;
-  const halted = door?.status?.reachable === true && !isFresh(observation);
+): Promise<SealsObservation | undefined> {
+  const { node, others, consortium, gateway } = observation;
+  const { informers, gateways } = deps;
+  const halted = gateway?.status?.reachable === true && !isFresh(observation);
   const all = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
   const own = all.filter(({ metadata }) => metadata.uid === node.metadata.uid);
   const targets = [...own, ...all.filter((other) => !own.includes(other))].flatMap(
-    (other): DoorTarget | never[] => doorTarget(informers, other) ?? [],
+    (other): GatewayTarget | never[] => gatewayTarget(informers, other) ?? [],
   );
   for (const target of targets) {
-    const seals = await readSeals(doors, target).catch(() => undefined);
+    const seals = await readSeals(gateways, target).catch(() => undefined);
     if (!seals) continue;
     const window = seals.head - seals.from + 1;
     const silent = silentValidators(seals);
@@ -34,11 +34,12 @@ export async function readProposers(
     return {
       validators: seals.validators,
       silent,
-      silenceCounts: silent.length === 0 || (await silenceCounts(doors, target, seals).catch(() => true)),
+      silenceCounts: silent.length === 0 || (await silenceCounts(gateways, target, seals).catch(() => true)),
       window,
       ownSilent: window >= sealWindow(seals.validators.length) && silent.includes(address),
-      startedLately: others.find(
-        ({ role, startedAt }) => role === 'Validator' && startedAt !== undefined && !blocksTell(seals, startedAt),
+      startedRecently: others.find(
+        ({ role, startedAt }) =>
+          role === 'Validator' && startedAt !== undefined && !ranForWholeWindow(seals, startedAt),
       )?.name,
       turn: consortium && (await readTurn(deps, consortium, all, target, { own: address, seals, halted })),
     };
@@ -50,12 +51,12 @@ async function readTurn(
   deps: ControllerDeps,
   consortium: Consortium,
   all: readonly QuorumNode[],
-  target: DoorTarget,
+  target: GatewayTarget,
   chain: { readonly own: string; readonly seals: Seals; readonly halted: boolean },
 ): Promise<Turn | undefined> {
   const here = new Set(all.flatMap(({ status }) => status?.address?.toLowerCase() ?? []));
   try {
-    return await turnOf(deps.doors, target, { ...chain, consortium, here, now: deps.now() });
+    return await turnOf(deps.gateways, target, { ...chain, consortium, here, now: deps.now() });
   } catch (error) {
     deps.log.debug({ err: error }, 'Failed to read an earlier validator set from a node');
     return {

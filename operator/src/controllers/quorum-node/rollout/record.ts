@@ -52,7 +52,7 @@ function phaseOf(decision: Rollout): Pick<Record, 'phase' | 'message'> {
     case 'restart':
       return { phase: 'Restarting', message: decision.why };
     case 'drain':
-      return { phase: 'Draining', message: `Kubernetes node ${decision.machine} can be drained: ${decision.why}.` };
+      return { phase: 'Draining', message: `Kubernetes node ${decision.kubeNode} can be drained: ${decision.why}.` };
     case 'wait':
       return { phase: decision.paused ? 'Paused' : 'Waiting', message: decision.message };
     case 'failed':

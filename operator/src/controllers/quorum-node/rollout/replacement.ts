@@ -1,15 +1,15 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { ConsortiumLock, Holder } from '../../../domain/rollout/consortium-lock.ts';
+import type { ConsortiumLock, LockHolder } from '../../../domain/rollout/consortium-lock.ts';
 import { gethStartedAt } from '../../../domain/rollout/others.ts';
 import { turnSeconds } from '../../../domain/rollout/pace.ts';
-import { lacksManager } from '../../../domain/rollout/paired-stops.ts';
+import { lacksTessera } from '../../../domain/rollout/paired-stops.ts';
 import { type SuccessorInput, successor } from '../../../domain/rollout/rules.ts';
 import { proposalsIn, silenceCounts } from '../../../domain/rollout/seals.ts';
-import { managerOf } from '../../../domain/tessera/node-link.ts';
+import { tesseraOf } from '../../../domain/tessera/node-link.ts';
 import { podsOf } from '../../../domain/tessera/pod-state.ts';
-import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/door-target.ts';
 import { podIsReady, podTrouble, readySince } from '../../../domain/workload/pod.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
@@ -26,7 +26,7 @@ export async function evaluateReplacement(
   lock: ConsortiumLock,
   observation: NodeObservation,
   pod: Pod,
-  holder: Holder,
+  holder: LockHolder,
 ): Promise<ReturnType<typeof successor>> {
   const { node } = observation;
   const lacked = waitsForTessera(deps, observation);
@@ -36,18 +36,18 @@ export async function evaluateReplacement(
   const stopped = holder.purpose === 'Copy' ? Date.parse(pod.metadata.creationTimestamp!) : holder.since.getTime();
   const since = again ?? stopped;
   const secondsSince = (time: number) => (deps.now().getTime() - time) / 1000;
-  const status = observation.door?.status;
-  const seated = status?.isValidator ?? node.spec.role === 'Validator';
+  const status = observation.gateway?.status;
+  const inSet = status?.isValidator ?? node.spec.role === 'Validator';
   const ready = podIsReady(pod);
   const fresh = isFresh(observation);
   return successor({
     ready,
     fresh,
-    seated,
+    inValidatorSet: inSet,
     seconds: secondsSince(since),
     readySeconds: secondsSince(readySince(pod)?.getTime() ?? since),
     trouble: persistentPodError(deps, observation),
-    lacksManager: lacked && again === undefined,
+    lacksTessera: lacked && again === undefined,
     networkSeals: observation.others.some(({ serving }) => serving),
     headVerified: (observation.lastStop ?? node.status?.lastStop)?.headVerified !== false,
     ...(ready && fresh ? await blocksSince(deps, lock, observation, holder) : NOTHING_SINCE),
@@ -64,28 +64,28 @@ export function persistentPodError(deps: ControllerDeps, observation: NodeObserv
 
 function waitsForTessera(deps: ControllerDeps, { node, pod, heldFor }: NodeObservation): boolean {
   if (heldFor) return true;
-  const tessera = managerOf(node);
-  return tessera !== undefined && lacksManager(pod!, podsOf(deps, tessera));
+  const tessera = tesseraOf(node);
+  return tessera !== undefined && lacksTessera(pod!, podsOf(deps, tessera));
 }
 
 /** Counts the blocks that the node has received and proposed since it came back. Earlier proposals do not count. */
 async function blocksSince(
   deps: ControllerDeps,
   lock: ConsortiumLock,
-  { node, door }: NodeObservation,
-  holder: Holder,
+  { node, gateway }: NodeObservation,
+  holder: LockHolder,
 ): Promise<Pick<SuccessorInput, 'followed' | 'proposed' | 'silenceCounts'>> {
-  const head = door?.status?.blockNumber;
-  const target = doorTarget(deps.informers, node);
+  const head = gateway?.status?.blockNumber;
+  const target = gatewayTarget(deps.informers, node);
   if (head === undefined || !target || !node.status?.address) return NOTHING_SINCE;
   const { fromBlock } = holder;
   if (fromBlock === undefined) {
     await lock.countFrom(node.spec.consortiumRef.name, holder.node, head);
     return NOTHING_SINCE;
   }
-  const proposals = await proposalsIn(deps.doors, target, fromBlock + 1, head).catch(() => undefined);
+  const proposals = await proposalsIn(deps.gateways, target, fromBlock + 1, head).catch(() => undefined);
   const proposed = proposals?.[node.status.address.toLowerCase()] ?? 0;
-  const counts = proposed > 0 || (await silenceCounts(deps.doors, target).catch(() => true));
+  const counts = proposed > 0 || (await silenceCounts(deps.gateways, target).catch(() => true));
   return { followed: head - fromBlock, proposed, silenceCounts: counts };
 }
 
@@ -93,7 +93,7 @@ async function blocksSince(
  * Returns the replacement pod's deadline in seconds. With slow blocks or many validators, a synced node may wait longer
  * than the deadline for its turn to propose. It gets two turns, because a healthy node can miss one.
  */
-function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: Holder): number {
+function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: LockHolder): number {
   const { progressDeadlineSeconds } = node.spec.rollout;
   if (!consortium || fromBlock === undefined) return progressDeadlineSeconds;
   return Math.max(

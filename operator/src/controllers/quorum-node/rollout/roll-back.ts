@@ -4,22 +4,22 @@ import type { PodSpec, PodTemplateSpec, StatefulSet } from '@quorum-operator/com
 import { CONTROLLERREVISIONS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
-import { IMAGES_ANNOTATION, imagesWord } from '../build/stateful-set.ts';
+import { IMAGES_ANNOTATION, imagesKey } from '../build/stateful-set.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
 
-type Asked = Pick<NodeObservation, 'node' | 'operator'>;
+type Requested = Pick<NodeObservation, 'node' | 'operator'>;
 
 /** Returns the node's requested images as one comparable string. */
-export function imagesOf(observation: Asked): string {
-  return imagesWord({
+export function imagesOf(observation: Requested): string {
+  return imagesKey({
     geth: gethImage(observation as NodeObservation) ?? '',
     sidecar: observation.operator.sidecarImage,
   });
 }
 
 /** Returns the images that a StatefulSet was built for, in the format of `imagesOf`. */
-export function imagesGiven(statefulSet: StatefulSet | undefined): string {
+export function imagesApplied(statefulSet: StatefulSet | undefined): string {
   return statefulSet?.metadata.annotations?.[IMAGES_ANNOTATION] ?? imagesIn(statefulSet?.spec?.template?.spec);
 }
 
@@ -27,21 +27,21 @@ export function imagesGiven(statefulSet: StatefulSet | undefined): string {
 export function imagesIn(spec: PodSpec | undefined): string {
   const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
-  return imagesWord({ geth: image('geth'), sidecar: image('door') });
+  return imagesKey({ geth: image('geth'), sidecar: image('door') });
 }
 
 /** Hashes the user's settings for the pod. Certificate renewals and similar changes do not affect the hash. */
-export function templateKey(observation: Asked): string {
+export function templateKey(observation: Requested): string {
   const { extraArgs, resources, gcMode, logging } = observation.node.spec;
   // Spread below, so that a node without pod settings keeps the hash already in its status.
   const pod = podSettingsOf(observation);
   const { tracing } = observation.node.spec.rpc;
-  const asked = { extraArgs, resources, gcMode, logging, ...pod, ...(tracing?.enabled ? { tracing } : {}) };
-  return shortHash(stableJson({ images: imagesOf(observation), ...asked }));
+  const requested = { extraArgs, resources, gcMode, logging, ...pod, ...(tracing?.enabled ? { tracing } : {}) };
+  return shortHash(stableJson({ images: imagesOf(observation), ...requested }));
 }
 
 /** Whether the node was rolled back and its spec still requests the template that failed. */
-export function isRolledBack(observation: Asked): boolean {
+export function isRolledBack(observation: Requested): boolean {
   const { spec, status } = observation.node;
   return (
     spec.rollout.onFailure === 'RollBack' &&

@@ -17,7 +17,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
-import { SealingDoors } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import { SealingGateways } from '../../../../test/rollout/sealing-doors-fixture.ts';
 import {
   podOf,
   prepareCluster,
@@ -34,11 +34,11 @@ const unique = Date.now().toString(36);
 const consortium = `ro${unique}`;
 const namespace = `${consortium}-alpha`;
 const operatorNamespace = `ro-operator-${unique}`;
-const MACHINE = `machine-${unique}`;
+const KUBE_NODE = `machine-${unique}`;
 const VALIDATOR = 'alpha-validator';
 const MEMBER = 'alpha-member';
 
-const doors = new SealingDoors();
+const gateways = new SealingGateways();
 
 let client: KubeClient;
 let operator: TestOperator;
@@ -61,7 +61,7 @@ const becomes = (name: string, reason: string) =>
   );
 const rolloutOf = async (name: string) => (await get(QUORUMNODES, name))?.status?.rollout;
 
-const door = { name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: { running: {} } };
+const gateway = { name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: { running: {} } };
 const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
 const starting = { waiting: { reason: 'ContainerCreating' } };
 const crashing = { waiting: { reason: 'ImagePullBackOff', message: 'Back-off pulling image "no:such"' } };
@@ -70,10 +70,10 @@ const crashing = { waiting: { reason: 'ImagePullBackOff', message: 'Back-off pul
  * Stands in for the StatefulSet controller and the kubelet: creates a pod from the current template with geth in the
  * given state.
  */
-async function makePod(name: string, geth: object, revision: string): Promise<void> {
+async function createPod(name: string, geth: object, revision: string): Promise<void> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': revision };
-  pod.spec.nodeName = MACHINE;
+  pod.spec.nodeName = KUBE_NODE;
   pod.spec.terminationGracePeriodSeconds = 0;
   await client.create(PODS, pod);
   await podStatus(name, geth);
@@ -84,8 +84,8 @@ async function podStatus(name: string, geth: object): Promise<void> {
     phase: 'Running',
     podIP: '192.0.2.1',
     conditions: [{ type: 'Ready', status: geth === running ? 'True' : 'False' }],
-    initContainerStatuses: [door],
-    containerStatuses: [{ ...door, name: 'geth', ready: geth === running, state: geth }],
+    initContainerStatuses: [gateway],
+    containerStatuses: [{ ...gateway, name: 'geth', ready: geth === running, state: geth }],
   });
 }
 
@@ -109,7 +109,7 @@ async function revision(name: string, updateRevision: string): Promise<void> {
 /** Returns the geth image in the node's StatefulSet. */
 const imageOf = async (name: string) => (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0]?.image;
 
-const askImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
+const requestImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
 
 /** Waits until the node's turn puts the new image in its StatefulSet, then records the revision. */
 async function getsImage(name: string, image: string, called: string): Promise<void> {
@@ -118,7 +118,7 @@ async function getsImage(name: string, image: string, called: string): Promise<v
 }
 
 async function setImage(name: string, image: string, called: string): Promise<void> {
-  await askImage(name, image);
+  await requestImage(name, image);
   await getsImage(name, image, called);
 }
 
@@ -126,8 +126,8 @@ shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
-  await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: MACHINE } });
-  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+  await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: KUBE_NODE } });
+  operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
   await client.create(CONSORTIUMS, testConsortium(consortium));
   const nodeKey = { namespace, name: `${VALIDATOR}-nodekey` };
   await eventually(() => client.get(SECRETS, nodeKey), 'the Consortium has prepared the namespace');
@@ -139,10 +139,10 @@ beforeAll(async () => {
   }, 'both StatefulSets exist');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
-  doors.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address!.toLowerCase();
+  gateways.own = (await get(QUORUMNODES, VALIDATOR))!.status!.address!.toLowerCase();
   for (const name of [VALIDATOR, MEMBER]) {
     await revision(name, `${name}-one`);
-    await makePod(name, running, `${name}-one`);
+    await createPod(name, running, `${name}-one`);
     await becomes(name, 'Serving');
   }
 });
@@ -189,7 +189,7 @@ describe("a consortium's rollout lock", () => {
 describe('a rollout', () => {
   it('stops the member first, and the validator only when the member is back', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
-    for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'test.local/quorum:2');
+    for (const name of [VALIDATOR, MEMBER]) await requestImage(name, 'test.local/quorum:2');
     for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
     await getsImage(MEMBER, 'test.local/quorum:2', `${MEMBER}-two`);
@@ -197,7 +197,7 @@ describe('a rollout', () => {
     expect(await holder()).toBe(`${namespace}/${MEMBER}`);
     expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:1');
-    await makePod(MEMBER, running, `${MEMBER}-two`);
+    await createPod(MEMBER, running, `${MEMBER}-two`);
     await becomes(MEMBER, 'Serving');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'Complete', goodRevision: `${MEMBER}-two` });
     await getsImage(VALIDATOR, 'test.local/quorum:2', `${VALIDATOR}-two`);
@@ -206,16 +206,16 @@ describe('a rollout', () => {
 
   it('is completed by a restarted operator', async () => {
     await operator.stop();
-    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], doors);
+    operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
     expect(await holder()).toBe(`${namespace}/${VALIDATOR}`);
-    await makePod(VALIDATOR, running, `${VALIDATOR}-two`);
+    await createPod(VALIDATOR, running, `${VALIDATOR}-two`);
     await becomes(VALIDATOR, 'Serving');
     expect(await holder()).toBe('');
   });
 
   it('waits while another validator is not proposing, and reports a pause', async () => {
-    doors.silent = '0xd';
-    await askImage(VALIDATOR, 'test.local/quorum:3');
+    gateways.silent = '0xd';
+    await requestImage(VALIDATOR, 'test.local/quorum:3');
     expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
     expect((await becomes(VALIDATOR, 'RolloutPaused')).message).toContain(`Consortium ${consortium}`);
@@ -227,11 +227,11 @@ describe('a rollout', () => {
   it('waits for its turn when other validators run in another cluster', async () => {
     const { organizations } = (await client.get(CONSORTIUMS, { name: consortium }))!.spec;
     const enodes = [`enode://${'ab'.repeat(64)}@192.0.2.9:30303`];
-    const elsewhere = { name: 'echo', hosted: false, remote: { enodes } };
+    const remote = { name: 'echo', hosted: false, remote: { enodes } };
     // Makes the recent blocks too old to belong to the current turn.
-    doors.periodSeconds = 60;
-    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, elsewhere] } });
-    doors.silent = '';
+    gateways.periodSeconds = 60;
+    await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations: [...organizations, remote] } });
+    gateways.silent = '';
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes('UTC'),
       'the validator reports waiting for its turn',
@@ -239,21 +239,21 @@ describe('a rollout', () => {
     );
     expect((await rolloutOf(VALIDATOR))?.message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
-    doors.silent = '0xd';
+    gateways.silent = '0xd';
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes('0xd'),
       'it waits for the idle validator',
       30_000,
     );
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
-    doors.periodSeconds = 2;
+    gateways.periodSeconds = 2;
   });
 
   it('recreates a pod that is lost before its turn with the previous image', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
     await becomes(VALIDATOR, 'PodStarting');
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
-    await makePod(VALIDATOR, starting, `${VALIDATOR}-two`);
+    await createPod(VALIDATOR, starting, `${VALIDATOR}-two`);
     const { uid } = (await get(PODS, `${VALIDATOR}-0`))!.metadata;
     await sleep(3_000); // long enough for a reconcile to replace the pod
     expect((await get(PODS, `${VALIDATOR}-0`))?.metadata.uid).toBe(uid);
@@ -266,19 +266,19 @@ describe('a rollout', () => {
     await podStatus(VALIDATOR, crashing);
     await getsImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
-    await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
+    await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
     await becomes(VALIDATOR, 'Serving');
-    doors.silent = '';
+    gateways.silent = '';
   });
 
   it('stalls at the first node that fails, and leaves the other nodes unchanged', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
-    for (const name of [VALIDATOR, MEMBER]) await askImage(name, 'no:such');
+    for (const name of [VALIDATOR, MEMBER]) await requestImage(name, 'no:such');
     for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
     await getsImage(MEMBER, 'no:such', `${MEMBER}-bad`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
-    await makePod(MEMBER, crashing, `${MEMBER}-bad`);
+    await createPod(MEMBER, crashing, `${MEMBER}-bad`);
     expect((await becomes(MEMBER, 'RolloutFailed')).message).toContain('no:such');
     const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions;
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
@@ -293,9 +293,9 @@ describe('a rollout', () => {
 
   it('reverts a validator whose pod was recreated with the image that failed on another node', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
-    await makePod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
+    await createPod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'that pod is gone', 30_000);
-    await makePod(VALIDATOR, running, `${VALIDATOR}-three`);
+    await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
     const { message } = await becomes(VALIDATOR, 'RolloutWaiting');
     expect(message).toContain(`member ${MEMBER} failed`);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
@@ -313,7 +313,7 @@ describe('a rollout', () => {
     );
     await revision(MEMBER, `${MEMBER}-two`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
-    await makePod(MEMBER, running, `${MEMBER}-two`);
+    await createPod(MEMBER, running, `${MEMBER}-two`);
     await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect((await becomes(MEMBER, 'RolledBack')).message).toContain('no:such');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'RolledBack', goodRevision: `${MEMBER}-two` });
@@ -322,7 +322,7 @@ describe('a rollout', () => {
     await becomes(VALIDATOR, 'Serving');
     await setImage(MEMBER, 'test.local/quorum:3', `${MEMBER}-three`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the next change is tried', 30_000);
-    await makePod(MEMBER, running, `${MEMBER}-three`);
+    await createPod(MEMBER, running, `${MEMBER}-three`);
     await becomes(MEMBER, 'Serving');
   });
 });
@@ -331,7 +331,7 @@ describe('a cordoned Kubernetes node', () => {
   const allowed = async (name: string) => (await get(PODDISRUPTIONBUDGETS, name))?.spec.maxUnavailable;
 
   it('opens one disruption budget at a time', async () => {
-    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: true } });
+    await client.patch(NODES, { name: KUBE_NODE }, { spec: { unschedulable: true } });
     const opened = await eventually(
       async () =>
         (await Promise.all([VALIDATOR, MEMBER].map(async (name) => ((await allowed(name)) === 1 ? name : '')))).find(
@@ -348,8 +348,8 @@ describe('a cordoned Kubernetes node', () => {
     await client.delete(PODS, { namespace, name: `${opened}-0` });
     await eventually(async () => (await allowed(opened)) === 0, 'the budget is closed');
     expect(await allowed(other)).toBe(0);
-    await client.patch(NODES, { name: MACHINE }, { spec: { unschedulable: false } });
-    await makePod(opened, running, `${opened}-three`);
+    await client.patch(NODES, { name: KUBE_NODE }, { spec: { unschedulable: false } });
+    await createPod(opened, running, `${opened}-three`);
     await becomes(opened, 'Serving');
     await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect(await allowed(other)).toBe(0);
@@ -358,15 +358,15 @@ describe('a cordoned Kubernetes node', () => {
   it("opens a validator's budget on a Karpenter taint, and closes it before releasing the lock when another stops proposing", async () => {
     await client.patch(
       NODES,
-      { name: MACHINE },
+      { name: KUBE_NODE },
       { spec: { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] } },
     );
     await eventually(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
-    doors.silent = '0xd';
+    gateways.silent = '0xd';
     await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is released', 30_000);
     expect(await allowed(VALIDATOR)).toBe(0);
-    doors.silent = '';
-    await client.patch(NODES, { name: MACHINE }, { spec: { taints: null } });
+    gateways.silent = '';
+    await client.patch(NODES, { name: KUBE_NODE }, { spec: { taints: null } });
   });
 
   it.runIf(process.env.QUORUM_NIGHTLY === '1')(
@@ -374,14 +374,14 @@ describe('a cordoned Kubernetes node', () => {
     async () => {
       await client.patch(
         NODES,
-        { name: MACHINE },
+        { name: KUBE_NODE },
         { spec: { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] } },
       );
       // After a plain cordon, the second opening would take three minutes.
       for (const expected of [1, 0, 1]) {
         await eventually(async () => (await allowed(VALIDATOR)) === expected, `the budget allows ${expected}`, 90_000);
       }
-      await client.patch(NODES, { name: MACHINE }, { spec: { taints: null } });
+      await client.patch(NODES, { name: KUBE_NODE }, { spec: { taints: null } });
     },
     280_000,
   );

@@ -14,8 +14,8 @@ import {
   statefulSet,
 } from '../../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
-import type { ConsortiumLock, Holder } from '../../../domain/rollout/consortium-lock.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
+import type { ConsortiumLock, LockHolder } from '../../../domain/rollout/consortium-lock.ts';
 import type { NodeObservation } from '../observation.ts';
 import { Rollouts } from './rollouts.ts';
 
@@ -24,13 +24,13 @@ const validators = organizations.map((name) => identities[name].address.toLowerC
 const node = { ...quorumNode(), status: { address: validators[0] } } as unknown as QuorumNode;
 
 /** @param proposers addresses that proposed the recent blocks */
-function doorsOf(proposers: readonly string[]) {
+function gatewaysOf(proposers: readonly string[]) {
   const answers: Record<string, unknown> = {
     istanbul_getValidators: validators,
     istanbul_status: { sealerActivity: Object.fromEntries(proposers.map((one) => [one, 1])) },
     eth_getBlockByNumber: { number: `0x${HEAD.toString(16)}`, hash: '0x', timestamp: '0x0', miner: validators[1] },
   };
-  return { consensus: async (_: DoorTarget, method: string) => answers[method] };
+  return { consensus: async (_: GatewayTarget, method: string) => answers[method] };
 }
 
 /**
@@ -38,7 +38,7 @@ function doorsOf(proposers: readonly string[]) {
  * @param fromBlock head when the validator came back, or undefined if it has not
  */
 function follow(seconds: number, fromBlock: number | undefined, change: Partial<NodeObservation> = {}) {
-  const holder: Holder = {
+  const holder: LockHolder = {
     node: 'demo-alpha/alpha-validator',
     pod: 'uid-before',
     purpose: 'Restart',
@@ -47,7 +47,7 @@ function follow(seconds: number, fromBlock: number | undefined, change: Partial<
   };
   const deps = {
     now: () => NOW,
-    doors: doorsOf([]),
+    gateways: gatewaysOf([]),
     informers: { of: (type: ResourceType) => ({ get: () => (type === PODS ? pod() : { data: { 'ca.crt': 'PEM' } }) }) },
   } as unknown as ControllerDeps;
   const lock = { holder: async () => holder, countFrom: async () => {} } as unknown as ConsortiumLock;
@@ -67,17 +67,17 @@ describe('a restarted validator whose turn to propose comes after the deadline',
   });
 
   it('does not fail when its gateway is briefly unreachable', async () => {
-    expect(await follow(1100, HEAD - 34, { door: undefined })).toMatchObject({ kind: 'underway' });
+    expect(await follow(1100, HEAD - 34, { gateway: undefined })).toMatchObject({ kind: 'underway' });
   });
 
   it('fails at the deadline if it has not come back', async () => {
-    expect(await follow(590, undefined, { door: undefined })).toMatchObject({ kind: 'underway' });
-    expect(await follow(610, undefined, { door: undefined })).toMatchObject({ kind: 'failed' });
+    expect(await follow(590, undefined, { gateway: undefined })).toMatchObject({ kind: 'underway' });
+    expect(await follow(610, undefined, { gateway: undefined })).toMatchObject({ kind: 'failed' });
   });
 });
 
 describe('a failed validator that holds the lock', () => {
-  const holder: Holder = { node: 'demo-echo/echo-validator', pod: 'uid-echo', purpose: 'Restart', since: NOW };
+  const holder: LockHolder = { node: 'demo-echo/echo-validator', pod: 'uid-echo', purpose: 'Restart', since: NOW };
   const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
 
   it.each([
@@ -93,7 +93,7 @@ describe('a failed validator that holds the lock', () => {
     const deps = {
       now: () => NOW,
       client: { delete: async () => {} },
-      doors: doorsOf(validators),
+      gateways: gatewaysOf(validators),
       informers: { of: (type: ResourceType) => ({ byIndex: () => [node], get: () => get(type) }) },
     } as unknown as ControllerDeps;
     const lock = { holder: async () => holder, take: async () => true } as unknown as ConsortiumLock;

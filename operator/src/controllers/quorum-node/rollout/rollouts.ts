@@ -4,15 +4,15 @@ import { NODES, PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { isBeingRemoved } from '../../../domain/node-drain.ts';
-import { ConsortiumLock, type Holder } from '../../../domain/rollout/consortium-lock.ts';
+import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consortium-lock.ts';
 import { gethRuns } from '../../../domain/rollout/others.ts';
 import { PairedStops } from '../../../domain/rollout/paired-stops.ts';
 import {
   ALLOW_HALT_ANNOTATION,
-  managerRestarts,
   type Rollout,
   type RolloutInput,
   rollout,
+  tesseraRestartingMessage,
 } from '../../../domain/rollout/rules.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod.ts';
 import { disruptionBudget } from '../build/disruption-budget.ts';
@@ -23,7 +23,7 @@ import { isReverting, replaceableHolder } from './lock-takeover.ts';
 import { readProposers } from './proposers.ts';
 import { evaluateReplacement } from './replacement.ts';
 import { imagesOf } from './roll-back.ts';
-import { standing } from './standing.ts';
+import { haltState } from './standing.ts';
 import { Templates } from './templates.ts';
 
 /** Time that a disruption budget stays open for an eviction, and stays closed if no eviction came. */
@@ -149,7 +149,7 @@ export class Rollouts {
     id: string,
     observation: NodeObservation,
     decision: Extract<Rollout, { kind: 'restart' }>,
-    holder: Holder | undefined,
+    holder: LockHolder | undefined,
   ): Promise<Rollout> {
     const { node, pod } = observation;
     // Do not take over the lock unnecessarily: its holder needs it to be tracked and rolled back.
@@ -159,7 +159,7 @@ export class Rollouts {
       { node: id, pod: decision.uid, purpose: decision.copy ? 'Copy' : 'Restart' },
       spared ? undefined : replaceableHolder(this.#deps, holder, observation),
     );
-    if (isOver(decision, this.#deps.now())) {
+    if (isTurnOver(decision, this.#deps.now())) {
       return decision.copy ? { ...TURN_OVER, drain: true } : TURN_OVER;
     }
     if (waitsForTurn(observation)) return taken ? this.templates.applyImages(id, observation) : ANOTHER_RESTARTS;
@@ -167,9 +167,9 @@ export class Rollouts {
     if (decision.copy) return taken ? decision : { ...ANOTHER_RESTARTS, drain: true };
     // A pod whose geth is not running is replaced even without the lock, since the network loses nothing.
     if (!taken && gethRuns(pod!)) return ANOTHER_RESTARTS;
-    const manager = gethRuns(pod!) ? this.#paired.managerAway(node) : undefined;
-    if (manager) return { kind: 'wait', message: managerRestarts(manager) };
-    this.#paired.note(keyOf(node), [pod!]);
+    const tessera = gethRuns(pod!) ? this.#paired.restartingTessera(node) : undefined;
+    if (tessera) return { kind: 'wait', message: tesseraRestartingMessage(tessera) };
+    this.#paired.recordStop(keyOf(node), [pod!]);
     const { name, namespace } = pod!.metadata;
     await this.#deps.client.delete(PODS, { name, namespace: namespace! }, { uid: decision.uid });
     return decision;
@@ -180,7 +180,7 @@ export class Rollouts {
     id: string,
     observation: NodeObservation,
     decision: Extract<Rollout, { kind: 'drain' }>,
-    holder: Holder | undefined,
+    holder: LockHolder | undefined,
   ): Promise<Rollout> {
     const now = this.#deps.now().getTime();
     const consortium = observation.node.spec.consortiumRef.name;
@@ -192,8 +192,8 @@ export class Rollouts {
       await this.#lock.release(consortium, id);
       return { kind: 'none' };
     }
-    const machine = this.#deps.informers.of(NODES).get({ name: decision.machine });
-    const pause = isBeingRemoved(machine) ? CLOSED_BEFORE_REMOVAL_MS : CLOSED_MS;
+    const kubeNode = this.#deps.informers.of(NODES).get({ name: decision.kubeNode });
+    const pause = isBeingRemoved(kubeNode) ? CLOSED_BEFORE_REMOVAL_MS : CLOSED_MS;
     if (now < (this.#closed.get(id) ?? Number.NEGATIVE_INFINITY) + pause) {
       if (holder?.node === id) await this.#lock.release(consortium, id);
       return { kind: 'none' };
@@ -202,11 +202,11 @@ export class Rollouts {
     if (!(await this.#lock.take(consortium, request, replaceableHolder(this.#deps, holder, observation)))) {
       return { ...ANOTHER_RESTARTS, drain: true };
     }
-    if (isOver(decision, this.#deps.now())) return { ...TURN_OVER, drain: true };
+    if (isTurnOver(decision, this.#deps.now())) return { ...TURN_OVER, drain: true };
     if (!open) {
-      const manager = this.#paired.managerAway(observation.node);
-      if (manager) return { kind: 'wait', message: managerRestarts(manager), drain: true };
-      this.#paired.note(keyOf(observation.node), [observation.pod!]);
+      const tessera = this.#paired.restartingTessera(observation.node);
+      if (tessera) return { kind: 'wait', message: tesseraRestartingMessage(tessera), drain: true };
+      this.#paired.recordStop(keyOf(observation.node), [observation.pod!]);
       this.#open.set(id, { pod: decision.uid, since: now });
     }
     await this.#applyBudget(observation, true);
@@ -223,7 +223,7 @@ export class Rollouts {
    * Tracks the replacement of the pod that the lock holder stopped. Returns undefined if the pod has not been stopped
    * yet or must be stopped again.
    */
-  async #follow(id: string, observation: NodeObservation, holder: Holder): Promise<Rollout | 'done' | undefined> {
+  async #follow(id: string, observation: NodeObservation, holder: LockHolder): Promise<Rollout | 'done' | undefined> {
     const { node, pod, statefulSet } = observation;
     if (observation.stopped) {
       const message = `The node is stopped while backup ${observation.copyFor} copies its chain data.`;
@@ -242,12 +242,16 @@ export class Rollouts {
     return { ...result, rolledBack: await this.templates.rollBack(id, observation, result.message) };
   }
 
-  async #input(observation: NodeObservation, holder: Holder | undefined): Promise<RolloutInput> {
-    const { node, pod, statefulSet, door, others, cordoned, consortium, kept } = observation;
+  async #input(observation: NodeObservation, holder: LockHolder | undefined): Promise<RolloutInput> {
+    const { node, pod, statefulSet, gateway, others, cordoned, consortium, kept } = observation;
     const id = keyString(keyOf(node));
     const waits = waitsForTurn(observation);
-    const seen = pod && statefulSet ? podRevision(statefulSet, pod) : undefined;
-    const revision = this.templates.hasPendingImages(id) ? 'unknown' : waits && seen === 'current' ? 'outdated' : seen;
+    const observed = pod && statefulSet ? podRevision(statefulSet, pod) : undefined;
+    const revision = this.templates.hasPendingImages(id)
+      ? 'unknown'
+      : waits && observed === 'current'
+        ? 'outdated'
+        : observed;
     const copyFor = this.templates.keepsTemplate(observation) ? undefined : observation.copyFor;
     const wanted = cordoned !== undefined || copyFor !== undefined;
     const stops = revision === 'outdated' || (revision === 'current' && wanted);
@@ -268,22 +272,22 @@ export class Rollouts {
       cordoned,
       copyFor,
       paused: pausedBy(node, consortium?.spec.rollout?.paused === true ? consortium.metadata.name : undefined),
-      inValidatorSet: door?.status?.isValidator,
-      fresh: door?.status?.reachable ? isFresh(observation) : undefined,
-      ...(stops ? standing(observation, seals?.validators, this.#deps.now()) : {}),
+      inValidatorSet: gateway?.status?.isValidator,
+      fresh: gateway?.status?.reachable ? isFresh(observation) : undefined,
+      ...(stops ? haltState(observation, seals?.validators, this.#deps.now()) : {}),
       seals,
       others,
       images: kept || this.templates.keepsTemplate(observation) ? undefined : imagesOf(observation),
       keptFor: kept?.failed,
       lockedBy: blocking,
-      managerAway: stops ? this.#paired.managerAway(node) : undefined,
+      restartingTessera: stops ? this.#paired.restartingTessera(node) : undefined,
       allowHalt: node.metadata.annotations?.[ALLOW_HALT_ANNOTATION] === 'true',
     };
   }
 }
 
 /** Whether the node's turn expired while the lock was being acquired. */
-function isOver({ until }: { readonly until?: Date | undefined }, now: Date): boolean {
+function isTurnOver({ until }: { readonly until?: Date | undefined }, now: Date): boolean {
   return until !== undefined && now > until;
 }
 

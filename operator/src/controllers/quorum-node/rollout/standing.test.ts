@@ -8,7 +8,7 @@ import {
   quorumNode,
 } from '../../../../test/quorum-node/testing.ts';
 import { rollout } from '../../../domain/rollout/rules.ts';
-import { standing } from './standing.ts';
+import { haltState } from './standing.ts';
 
 const validators = organizations.map((name) => identities[name].address.toLowerCase());
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
@@ -35,14 +35,14 @@ function halt(bravoSince: number) {
 }
 
 it('counts the validators connected to geth and the time since the last one started', () => {
-  expect(standing(halt(25), validators, NOW)).toEqual({
+  expect(haltState(halt(25), validators, NOW)).toEqual({
     head: 1000,
     staleSeconds: 88,
     running: 2,
     settledSeconds: 25,
     maxRequestTimeoutSeconds: 30,
   });
-  expect(standing(halt(25), undefined, NOW).running).toBeUndefined();
+  expect(haltState(halt(25), undefined, NOW).running).toBeUndefined();
 });
 
 it.each([
@@ -58,7 +58,7 @@ it.each([
     seals: { validators, silent: [], window: 6, ownSilent: false, silenceCounts: true },
     others: observation.others,
     allowHalt: false,
-    ...standing(observation, validators, NOW),
+    ...haltState(observation, validators, NOW),
   });
   expect(decision.kind).toBe(kind);
 });

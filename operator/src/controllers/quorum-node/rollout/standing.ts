@@ -5,16 +5,23 @@ import { gethStartedAt } from '../../../domain/rollout/others.ts';
 import type { RolloutInput } from '../../../domain/rollout/rules.ts';
 import type { NodeObservation } from '../observation.ts';
 
-type Standing = Pick<RolloutInput, 'head' | 'staleSeconds' | 'running' | 'settledSeconds' | 'maxRequestTimeoutSeconds'>;
+type HaltState = Pick<
+  RolloutInput,
+  'head' | 'staleSeconds' | 'running' | 'settledSeconds' | 'maxRequestTimeoutSeconds'
+>;
 
 /**
  * Collects the inputs that show whether a halted chain needs the node. Running validators are counted from geth's
  * peers. That includes remote validators and excludes a pod on a lost host, which appears to run for minutes.
  * @param validators lowercase addresses of the validator set, or undefined if unknown
  */
-export function standing(observation: NodeObservation, validators: readonly string[] | undefined, now: Date): Standing {
-  const { node, pod, door, directory, consortium, others } = observation;
-  const { blockNumber: head, peerIds } = door?.status ?? {};
+export function haltState(
+  observation: NodeObservation,
+  validators: readonly string[] | undefined,
+  now: Date,
+): HaltState {
+  const { node, pod, gateway, directory, consortium, others } = observation;
+  const { blockNumber: head, peerIds } = gateway?.status ?? {};
   const peers = new Set(peerIds);
   const connected = (directory ? allNodes(directory) : [])
     .filter(({ publicKey }) => peers.has(publicKey))
@@ -23,10 +30,10 @@ export function standing(observation: NodeObservation, validators: readonly stri
   const starts = [
     pod && gethStartedAt(pod),
     ...others
-      .filter(({ restarting, seated, role }) => !restarting && (seated ?? role === 'Validator'))
+      .filter(({ restarting, inValidatorSet, role }) => !restarting && (inValidatorSet ?? role === 'Validator'))
       .map(({ startedAt }) => startedAt),
   ].flatMap((start) => start?.getTime() ?? []);
-  const age = blockAge(door?.status);
+  const age = blockAge(gateway?.status);
   return {
     head,
     staleSeconds: consortium && age !== undefined ? age - freshBlockLimit(consortium, head) : undefined,

@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { NOW, nodeStatus, observeServing, pod, quorumNode } from '../../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import type { EventNote } from '../../../runtime/events.ts';
 import type { ChangeEvent } from '../../../runtime/informer.ts';
 import { Stops, stopOf, stopOfGone } from './stops.ts';
@@ -63,8 +63,8 @@ describe('head verification after an unclean exit', () => {
         },
       }),
     },
-    doors: {
-      consensus: async ({ servername }: DoorTarget) => {
+    gateways: {
+      consensus: async ({ servername }: GatewayTarget) => {
         const hash = hashes[servername.split('.')[0]!];
         return hash === undefined ? null : { number: '0x3e8', hash, timestamp: '0x1' };
       },
@@ -73,12 +73,19 @@ describe('head verification after an unclean exit', () => {
 
   const own = 'alpha-validator';
   const killed = pod({ geth: { lastState: ended(137) } });
-  const seen = (status: object, says: object) =>
+  const observeAfterKill = (status: object, gatewayStatus: object) =>
     observeServing(
       { node: { ...quorumNode({}, { name: own, uid: `uid-${own}` }), status } as never, pod: killed },
-      nodeStatus(says) as never,
+      nodeStatus(gatewayStatus) as never,
     );
-  const badly = { time: finishedAt, exitCode: 137, graceful: false, message: 'x', block: 1000, headVerified: false };
+  const uncleanStop = {
+    time: finishedAt,
+    exitCode: 137,
+    graceful: false,
+    message: 'x',
+    block: 1000,
+    headVerified: false,
+  };
 
   beforeEach(() => {
     events = [];
@@ -89,8 +96,8 @@ describe('head verification after an unclean exit', () => {
 
   it('starts with a warning event and records the last known block', async () => {
     const stops = new Stops(deps);
-    await stops.look(observeServing({ node: quorumNode({}, { name: own }) }, { blockNumber: 1234 }));
-    const last = await stops.look(seen({ lastBlock: { number: 1200, time: '' } }, { reachable: false }));
+    await stops.observe(observeServing({ node: quorumNode({}, { name: own }) }, { blockNumber: 1234 }));
+    const last = await stops.observe(observeAfterKill({ lastBlock: { number: 1200, time: '' } }, { reachable: false }));
     expect(last).toMatchObject({ graceful: false, block: 1234, headVerified: false });
     expect(events).toMatchObject([{ type: 'Warning', reason: 'UngracefulStop' }]);
   });
@@ -99,18 +106,18 @@ describe('head verification after an unclean exit', () => {
     const before = '2026-03-01T10:00:00Z';
     const running = pod({ geth: { state: { running: { startedAt: finishedAt } } } });
     const status = { startedAt: before, lastBlock: { number: 1200, time: '' } };
-    const look = (more: object) => {
+    const observeWith = (more: object) => {
       const node = { ...quorumNode({}, { name: own, uid: `uid-${own}` }), status: { ...status, ...more } };
-      return new Stops(deps).look(observeServing({ node: node as never, pod: running }, { reachable: false }));
+      return new Stops(deps).observe(observeServing({ node: node as never, pod: running }, { reachable: false }));
     };
-    const unseen = await look({});
+    const unseen = await observeWith({});
     expect(unseen).toMatchObject({ time: finishedAt, block: 1200, headVerified: false });
     expect(unseen).not.toHaveProperty('graceful');
     expect(events).toEqual([]);
     // An observed exit takes precedence, and an unchanged start time means that geth did not exit.
     const graceful = { time: '2026-03-01T11:58:00Z', exitCode: 0, graceful: true, message: 'x' };
-    expect(await look({ lastStop: graceful })).toEqual(graceful);
-    expect(await look({ startedAt: finishedAt })).toBeUndefined();
+    expect(await observeWith({ lastStop: graceful })).toEqual(graceful);
+    expect(await observeWith({ startedAt: finishedAt })).toBeUndefined();
   });
 
   it('is not cleared by a clean shutdown, even if the status lacks the unclean exit', async () => {
@@ -118,26 +125,28 @@ describe('head verification after an unclean exit', () => {
     const cleanly = pod({ geth: { state: { terminated: { exitCode: 0, finishedAt: later } } } });
     const behind = { reachable: true, blockNumber: 900 };
     const owed = { time: later, graceful: true, block: 1000, headVerified: false };
-    const told = { ...seen({ lastStop: badly }, behind), pod: cleanly };
-    expect(await new Stops(deps).look(told)).toMatchObject(owed);
+    const recorded = { ...observeAfterKill({ lastStop: uncleanStop }, behind), pod: cleanly };
+    expect(await new Stops(deps).observe(recorded)).toMatchObject(owed);
     const stops = new Stops(deps);
-    const untold = seen({ lastBlock: { number: 1000, time: '' } }, behind);
-    await stops.look(untold);
-    const stopped = { ...untold, pod: cleanly };
-    expect(await stops.look(stopped)).toMatchObject(owed);
-    const back = seen({ lastBlock: { number: 900, time: '' } }, { blockNumber: 1001 });
-    expect(await stops.look({ ...back, pod: cleanly })).toMatchObject({ graceful: true, headVerified: true });
+    const unrecorded = observeAfterKill({ lastBlock: { number: 1000, time: '' } }, behind);
+    await stops.observe(unrecorded);
+    const stopped = { ...unrecorded, pod: cleanly };
+    expect(await stops.observe(stopped)).toMatchObject(owed);
+    const back = observeAfterKill({ lastBlock: { number: 900, time: '' } }, { blockNumber: 1001 });
+    expect(await stops.observe({ ...back, pod: cleanly })).toMatchObject({ graceful: true, headVerified: true });
   });
 
   it('keeps the higher required block after a second unclean exit', async () => {
     const again = pod({ geth: { lastState: { terminated: { exitCode: 137, finishedAt: '2026-03-01T11:59:30Z' } } } });
-    const status = { lastStop: badly, lastBlock: { number: 900, time: '' } };
-    const last = await new Stops(deps).look({ ...seen(status, { reachable: false }), pod: again });
+    const status = { lastStop: uncleanStop, lastBlock: { number: 900, time: '' } };
+    const last = await new Stops(deps).observe({ ...observeAfterKill(status, { reachable: false }), pod: again });
     expect(last).toMatchObject({ block: 1000, headVerified: false });
   });
 
   it("passes once the node's head matches the other nodes'", async () => {
-    expect(await new Stops(deps).look(seen({ lastStop: badly }, { blockNumber: 1001 }))).toMatchObject({
+    expect(
+      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 })),
+    ).toMatchObject({
       headVerified: true,
     });
     expect(events).toEqual([]);
@@ -145,15 +154,17 @@ describe('head verification after an unclean exit', () => {
 
   it('fails while the head is below the previous one, and reports that once', async () => {
     const stops = new Stops(deps);
-    const behind = seen({ lastStop: badly }, { blockNumber: 900 });
-    expect(await stops.look(behind)).toMatchObject({ headVerified: false });
-    expect(await stops.look(behind)).toMatchObject({ headVerified: false });
+    const behind = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 900 });
+    expect(await stops.observe(behind)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(behind)).toMatchObject({ headVerified: false });
     expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringMatching(/\b900\b.*\b1000\b/) }]);
   });
 
   it('fails while most other nodes have a different block at that height', async () => {
     hashes[own] = '0xdead';
-    expect(await new Stops(deps).look(seen({ lastStop: badly }, { blockNumber: 1001 }))).toMatchObject({
+    expect(
+      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 })),
+    ).toMatchObject({
       headVerified: false,
     });
     expect(events).toMatchObject([{ reason: 'HeadDiffers' }]);
@@ -161,25 +172,25 @@ describe('head verification after an unclean exit', () => {
 
   it('fails while geth cannot read the state of its head, and reports that once', async () => {
     const stops = new Stops(deps);
-    const blind = seen({ lastStop: badly }, { blockNumber: 1001, headState: false });
-    expect(await stops.look(blind)).toMatchObject({ headVerified: false });
-    expect(await stops.look(blind)).toMatchObject({ headVerified: false });
+    const withoutState = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001, headState: false });
+    expect(await stops.observe(withoutState)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(withoutState)).toMatchObject({ headVerified: false });
     expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringContaining('state') }]);
-    const again = seen({ lastStop: badly }, { blockNumber: 1002, headState: true });
-    expect(await stops.look(again)).toMatchObject({ headVerified: true });
+    const again = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1002, headState: true });
+    expect(await stops.observe(again)).toMatchObject({ headVerified: true });
   });
 
   it('ignores a gateway status from before the exit', async () => {
-    const before = seen({ lastStop: badly }, { blockNumber: 1001, time: '2026-03-01T11:58:59.900Z' });
-    expect(await new Stops(deps).look(before)).toMatchObject({ headVerified: false });
+    const before = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001, time: '2026-03-01T11:58:59.900Z' });
+    expect(await new Stops(deps).observe(before)).toMatchObject({ headVerified: false });
   });
 
   it('needs another node to have the block, unless no other node serves', async () => {
     Object.assign(hashes, { bravo: undefined, charlie: undefined });
-    const back = seen({ lastStop: badly }, { blockNumber: 1001 });
-    expect(await new Stops(deps).look(back)).toMatchObject({ headVerified: false });
+    const back = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 });
+    expect(await new Stops(deps).observe(back)).toMatchObject({ headVerified: false });
     othersServe = false;
-    expect(await new Stops(deps).look(back)).toMatchObject({ headVerified: true });
+    expect(await new Stops(deps).observe(back)).toMatchObject({ headVerified: true });
     expect(events).toEqual([]);
   });
 
@@ -188,8 +199,8 @@ describe('head verification after an unclean exit', () => {
     const object = pod({ geth: { state: { running: {} } } });
     object.metadata.labels = { ...object.metadata.labels, [labels.component]: 'node', [labels.instance]: own };
     changed({ type: 'deleted', object } as ChangeEvent<Pod>);
-    const last = await stops.look(
-      observeServing({ node: quorumNode({}, { name: own }), pod: undefined, door: undefined }),
+    const last = await stops.observe(
+      observeServing({ node: quorumNode({}, { name: own }), pod: undefined, gateway: undefined }),
     );
     expect(last).toMatchObject({
       graceful: false,

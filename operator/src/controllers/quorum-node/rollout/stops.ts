@@ -5,18 +5,18 @@ import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifest
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import type { DoorTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { nodesOf } from '../../../domain/rollout/others.ts';
 import { BlockNotFoundError, block, hex } from '../../../domain/rollout/seals.ts';
-import { doorTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/door-target.ts';
 import { podIsReady, podName } from '../../../domain/workload/pod.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 
 /** geth's exit code when Tessera is unreachable. */
-const TRANSACTION_MANAGER_LOST = 112;
+const TESSERA_LOST = 112;
 const KILLED = 137;
 
 type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
@@ -37,13 +37,13 @@ export function stopOf(pod: Pod): Stop | undefined {
   if (!ended?.finishedAt) return undefined;
   const asked = pod.metadata.deletionTimestamp !== undefined;
   const { exitCode } = ended;
-  return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: words(ended, asked) };
+  return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: exitMessage(ended, asked) };
 }
 
 /** Returns geth's exit for a deleted pod. It counts as unclean if geth was last seen running. */
 export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
-  const seen = stopOf(pod);
-  if (!geth(pod)?.state?.running) return seen;
+  const observed = stopOf(pod);
+  if (!geth(pod)?.state?.running) return observed;
   const message =
     "The pod disappeared before geth's exit was observed. It was force-deleted, or its Kubernetes node was lost.";
   return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
@@ -52,22 +52,22 @@ export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
 /**
  * Detects an exit that the operator missed: geth's start time differs from the status, and no exit was recorded since.
  */
-function stopUnseen({ status }: QuorumNode, pod: Pod, seen: Stop | undefined): Stop | undefined {
+function unobservedStop({ status }: QuorumNode, pod: Pod, observed: Stop | undefined): Stop | undefined {
   const [before, now] = [status?.startedAt, startedAt(pod)];
   if (before === undefined || now === undefined || before === now) return undefined;
-  const known = [seen, status?.lastStop].some((stop) => stop && Date.parse(stop.time) >= Date.parse(before));
+  const known = [observed, status?.lastStop].some((stop) => stop && Date.parse(stop.time) >= Date.parse(before));
   return known
     ? undefined
     : { time: now, message: 'geth restarted while the operator was not running, so its exit was not observed.' };
 }
 
-function words({ exitCode, reason }: Terminated, asked: boolean): string {
+function exitMessage({ exitCode, reason }: Terminated, asked: boolean): string {
   switch (exitCode) {
     case 0:
       return asked
         ? 'geth shut down within the grace period and saved its state.'
         : 'geth shut down without being asked to and saved its state. Its disk is nearly full, or it was unresponsive.';
-    case TRANSACTION_MANAGER_LOST:
+    case TESSERA_LOST:
       return 'geth exited with code 112: Tessera was unavailable while a private transaction was being processed.';
     case KILLED:
       return reason === 'OOMKilled'
@@ -89,13 +89,13 @@ function later(one: LastStop | undefined, other: LastStop | undefined): LastStop
 export class Stops {
   readonly #deps: ControllerDeps;
   /** Observed exits that are not in the status yet, by node. */
-  readonly #seen = new Map<string, Stop>();
+  readonly #observed = new Map<string, Stop>();
   /** Latest result per node. Kept in memory because the cached status lags. */
-  readonly #found = new Map<string, LastStop>();
+  readonly #latest = new Map<string, LastStop>();
   /** Highest block reported by each node. */
   readonly #blocks = new Map<string, number>();
   /** Nodes for which a HeadLost event has been emitted. */
-  readonly #fallen = new Set<string>();
+  readonly #headLostReported = new Set<string>();
 
   constructor(deps: ControllerDeps) {
     this.#deps = deps;
@@ -108,58 +108,59 @@ export class Stops {
   }
 
   forget(id: string): void {
-    this.#seen.delete(id);
-    this.#found.delete(id);
+    this.#observed.delete(id);
+    this.#latest.delete(id);
     this.#blocks.delete(id);
-    this.#fallen.delete(id);
+    this.#headLostReported.delete(id);
   }
 
   /**
    * Returns the node's last exit, and emits an event for a new unclean one. After such an exit it also verifies the
    * head.
    */
-  async look(observation: NodeObservation): Promise<LastStop | undefined> {
-    const { node, door, pod } = observation;
+  async observe(observation: NodeObservation): Promise<LastStop | undefined> {
+    const { node, gateway, pod } = observation;
     const id = keyString(keyOf(node));
     if (pod) {
       const stop = stopOf(pod);
       if (stop) this.#note(id, stop);
-      const unseen = stopUnseen(node, pod, this.#seen.get(id));
-      if (unseen) this.#note(id, unseen);
+      const unobserved = unobservedStop(node, pod, this.#observed.get(id));
+      if (unobserved) this.#note(id, unobserved);
     }
     const last = this.#last(id, node);
-    if (last) this.#found.set(id, last);
-    const told = door?.status?.reachable ? door.status : undefined;
-    const head = told?.blockNumber;
-    if (!told || head === undefined) return last;
+    if (last) this.#latest.set(id, last);
+    const reported = gateway?.status?.reachable ? gateway.status : undefined;
+    const head = reported?.blockNumber;
+    if (!reported || head === undefined) return last;
     if (last?.headVerified === false) {
       // An older gateway status describes the process that exited.
-      const isNew = Date.parse(told.time) > Date.parse(last.time);
-      return isNew ? this.#verify(id, observation, last, { head, hasState: told.headState !== false }) : last;
+      const isNew = Date.parse(reported.time) > Date.parse(last.time);
+      return isNew ? this.#verify(id, observation, last, { head, hasState: reported.headState !== false }) : last;
     }
     this.#blocks.set(id, Math.max(head, this.#blocks.get(id) ?? 0));
     return last;
   }
 
   #note(id: string, stop: Stop): void {
-    const known = this.#seen.get(id);
-    if (!known || Date.parse(stop.time) >= Date.parse(known.time)) this.#seen.set(id, stop);
+    const known = this.#observed.get(id);
+    if (!known || Date.parse(stop.time) >= Date.parse(known.time)) this.#observed.set(id, stop);
   }
 
   #last(id: string, node: QuorumNode): LastStop | undefined {
-    const known = later(node.status?.lastStop, this.#found.get(id));
-    const seen = this.#seen.get(id);
-    if (!seen || (known && Date.parse(known.time) >= Date.parse(seen.time))) return known;
+    const known = later(node.status?.lastStop, this.#latest.get(id));
+    const observed = this.#observed.get(id);
+    if (!observed || (known && Date.parse(known.time) >= Date.parse(observed.time))) return known;
     // A clean shutdown does not clear an unverified head.
-    const owed = known?.headVerified === false ? known.block : undefined;
-    if (seen.graceful) return owed === undefined ? seen : { ...seen, block: owed, headVerified: false };
-    if (seen.graceful === false) {
-      const isLost = seen.exitCode === TRANSACTION_MANAGER_LOST;
+    const unverifiedBlock = known?.headVerified === false ? known.block : undefined;
+    if (observed.graceful)
+      return unverifiedBlock === undefined ? observed : { ...observed, block: unverifiedBlock, headVerified: false };
+    if (observed.graceful === false) {
+      const isLost = observed.exitCode === TESSERA_LOST;
       const reason = isLost ? reasons.TransactionManagerLost : reasons.UngracefulStop;
-      this.#deps.events.event(node, { type: 'Warning', reason, message: seen.message, action: 'Stop' });
+      this.#deps.events.event(node, { type: 'Warning', reason, message: observed.message, action: 'Stop' });
     }
-    const blocks = Math.max(owed ?? 0, this.#blocks.get(id) ?? 0, node.status?.lastBlock?.number ?? 0);
-    return { ...seen, ...(blocks > 0 ? { block: blocks } : {}), headVerified: blocks === 0 };
+    const blocks = Math.max(unverifiedBlock ?? 0, this.#blocks.get(id) ?? 0, node.status?.lastBlock?.number ?? 0);
+    return { ...observed, ...(blocks > 0 ? { block: blocks } : {}), headVerified: blocks === 0 };
   }
 
   /**
@@ -174,8 +175,8 @@ export class Stops {
   ): Promise<LastStop> {
     const number = last.block ?? 0;
     if (head < number || !hasState) {
-      if (!this.#fallen.has(id)) {
-        this.#fallen.add(id);
+      if (!this.#headLostReported.has(id)) {
+        this.#headLostReported.add(id);
         const message = hasState
           ? `After an unclean shutdown, the node's head is block ${head} instead of ${number}. It is syncing the lost blocks from its peers.`
           : `After an unclean shutdown, geth cannot read the state of its head block, ${head}.`;
@@ -191,7 +192,7 @@ export class Stops {
       this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
       return last;
     }
-    this.#fallen.delete(id);
+    this.#headLostReported.delete(id);
     this.#blocks.set(id, head);
     return { ...last, headVerified: true };
   }
@@ -206,7 +207,7 @@ export class Stops {
   ): Promise<{ own: string | undefined; others: string[]; awaited: boolean }> {
     const { informers } = this.#deps;
     const all = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
-    const hashOf = (one: QuorumNode) => this.#hash(doorTarget(informers, one), number);
+    const hashOf = (one: QuorumNode) => this.#hash(gatewayTarget(informers, one), number);
     const others = all.filter(({ metadata }) => metadata.uid !== node.metadata.uid);
     const [own, ...theirs] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
     const awaited = others.some(({ metadata: { name, namespace } }) => {
@@ -216,10 +217,10 @@ export class Stops {
     return { own, others: theirs.filter((hash): hash is string => hash !== undefined), awaited };
   }
 
-  async #hash(target: DoorTarget | undefined, number: number): Promise<string | undefined> {
+  async #hash(target: GatewayTarget | undefined, number: number): Promise<string | undefined> {
     if (!target) return undefined;
     try {
-      return (await block(this.#deps.doors, target, hex(number))).hash;
+      return (await block(this.#deps.gateways, target, hex(number))).hash;
     } catch (error) {
       if (!(error instanceof BlockNotFoundError))
         this.#deps.log.debug({ err: error }, 'Failed to read a block from a node');

@@ -7,7 +7,7 @@ import { applyWorkload } from '../children.ts';
 import { isFresh } from '../health.ts';
 import type { KeptTemplate, NodeObservation } from '../observation.ts';
 import { persistentPodError } from './replacement.ts';
-import { imagesGiven, imagesIn, imagesOf, isRolledBack, rollBack, templateKey, templateOf } from './roll-back.ts';
+import { imagesApplied, imagesIn, imagesOf, isRolledBack, rollBack, templateKey, templateOf } from './roll-back.ts';
 
 /** Chooses between a node's requested pod template and the one with which it last served. */
 export class Templates {
@@ -49,7 +49,7 @@ export class Templates {
     const { node, pod, statefulSet, others } = observation;
     const id = keyString(keyOf(node));
     const images = imagesOf(observation);
-    const given = imagesGiven(statefulSet);
+    const given = imagesApplied(statefulSet);
     if (given === images || this.#applied.get(id) !== images) this.#applied.delete(id);
     const failed = failedBefore({ others, images });
     const revision = node.status?.rollout?.goodRevision;

@@ -1,5 +1,5 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { CompanionConfigInput } from '@quorum-operator/common/contracts/companion-config.ts';
+import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/companion-config.ts';
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
@@ -7,12 +7,12 @@ import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts
 import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
 import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
 import { logFiles } from './logging.ts';
-import { companionPaths, keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
 import {
   hasPassword,
   MEMBERS_FILE,
   MEMBERS_PASSWORD,
-  NODES_AUTHORITY_FILE,
+  NODES_CA_FILE,
   plannedVaults,
   relaysQ2T,
   type TesseraKeyPlan,
@@ -21,16 +21,16 @@ import {
 } from './tessera-config.ts';
 
 /** Returns the Tessera sidecar's configuration, companion.json. */
-export function companionConfig(frame: TesseraFrame, plan: TesseraPlan): CompanionConfigInput {
+export function tesseraSidecarConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraSidecarConfigInput {
   const { database } = plan;
   return {
     node: nodeOf(frame),
     listen: { ops: { port: ports.ops }, probes: { port: ports.probes } },
     tls: {
-      certFile: `${companionPaths.tls}/tls.crt`,
-      keyFile: `${companionPaths.tls}/tls.key`,
-      organizationCaFile: `${companionPaths.organizationCa}/ca.crt`,
-      operatorCaFile: `${companionPaths.operatorCa}/ca.crt`,
+      certFile: `${tesseraSidecarPaths.tls}/tls.crt`,
+      keyFile: `${tesseraSidecarPaths.tls}/tls.key`,
+      organizationCaFile: `${tesseraSidecarPaths.organizationCa}/ca.crt`,
+      operatorCaFile: `${tesseraSidecarPaths.operatorCa}/ca.crt`,
     },
     tessera: {
       thirdParty: THIRD_PARTY_SOCKET,
@@ -44,12 +44,12 @@ export function companionConfig(frame: TesseraFrame, plan: TesseraPlan): Compani
       q2tRelay: {
         listen: { port: ports.tesseraQ2T },
         socket: Q2T_SOCKET,
-        nodesCa: plan.nodesAuthority,
+        nodesCa: plan.nodesCa,
         forgottenKeys: [...plan.forgottenKeys!],
       },
     }),
     peers: plan.peers.map(({ name, url }) => ({ name, url })),
-    membersCaFiles: [`${companionPaths.membersCa}/ca.crt`],
+    membersCaFiles: [`${tesseraSidecarPaths.membersCa}/ca.crt`],
     evidence: {
       processes: [
         { container: 'tessera', uid: uids.tessera },
@@ -102,7 +102,7 @@ export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysC
 }
 
 export const CONFIG_LABEL = 'quorum-operator.io/config';
-const COMPANION_FILE = 'companion.json';
+const TESSERA_SIDECAR_FILE = 'companion.json';
 export const KEYS_FILE = 'keys.json';
 
 /**
@@ -114,15 +114,15 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
   const client = plan.database.kind === 'postgres' ? plan.database.client : undefined;
   const texts: Record<string, string> = {
     'config.json': stableJson(tesseraConfig(frame, plan)),
-    [COMPANION_FILE]: stableJson(companionConfig(frame, plan)),
+    [TESSERA_SIDECAR_FILE]: stableJson(tesseraSidecarConfig(frame, plan)),
     [KEYS_FILE]: stableJson(keysConfig(frame, plan)),
-    [NODES_AUTHORITY_FILE]: plan.nodesAuthority,
+    [NODES_CA_FILE]: plan.nodesCa,
     ...(plan.database.kind === 'postgres' ? { 'database-ca.crt': plan.database.caBundle } : {}),
     ...(client ? { 'database.crt': client.certificate } : {}),
     ...logFiles(plannedVaults(plan)),
   };
   const binary = {
-    [MEMBERS_FILE]: trustStore(plan.memberAuthorities, MEMBERS_PASSWORD).toString('base64'),
+    [MEMBERS_FILE]: trustStore(plan.memberCas, MEMBERS_PASSWORD).toString('base64'),
     ...(client ? { 'database.pk8': client.keyDer } : {}),
   };
   const hash = shortHash(stableJson({ ...texts, ...binary }));
@@ -142,6 +142,6 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
 /** Returns the files of the configuration Secret that the Tessera container mounts. */
 export function tesseraFiles(configuration: Secret): string[] {
   return Object.keys(configuration.data ?? {})
-    .filter((file) => file !== COMPANION_FILE && file !== KEYS_FILE)
+    .filter((file) => file !== TESSERA_SIDECAR_FILE && file !== KEYS_FILE)
     .sort();
 }

@@ -10,7 +10,7 @@ import { containerSecurityContext } from '../../../domain/workload/security.ts';
 import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/sidecar.ts';
 import { KEYS_FILE } from './config.ts';
 import { logOptions } from './logging.ts';
-import { companionPaths, keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
+import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 import { MEMBERS_PASSWORD } from './tessera-config.ts';
 
@@ -160,19 +160,19 @@ export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan)
   ];
 }
 
-export function companionContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
+export function tesseraSidecarContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   return sidecarContainer({
     name: 'companion',
     image: plan.images.sidecar,
-    configFile: `${companionPaths.config}/companion.json`,
+    configFile: `${tesseraSidecarPaths.config}/companion.json`,
     environment: frame.environment,
     ports: [],
     mounts: [
-      { name: 'companion-config', mountPath: companionPaths.config, readOnly: true },
-      { name: 'tls', mountPath: companionPaths.tls, readOnly: true },
-      { name: 'operator-ca', mountPath: companionPaths.operatorCa, readOnly: true },
-      { name: 'organization-ca', mountPath: companionPaths.organizationCa, readOnly: true },
-      { name: 'members-ca', mountPath: companionPaths.membersCa, readOnly: true },
+      { name: 'companion-config', mountPath: tesseraSidecarPaths.config, readOnly: true },
+      { name: 'tls', mountPath: tesseraSidecarPaths.tls, readOnly: true },
+      { name: 'operator-ca', mountPath: tesseraSidecarPaths.operatorCa, readOnly: true },
+      { name: 'organization-ca', mountPath: tesseraSidecarPaths.organizationCa, readOnly: true },
+      { name: 'members-ca', mountPath: tesseraSidecarPaths.membersCa, readOnly: true },
       { name: 'third-party', mountPath: tesseraPaths.thirdParty, readOnly: true },
       ...(plan.storage ? [{ name: 'data', mountPath: tesseraPaths.data, readOnly: true }] : []),
       { name: 'companion-tmp', mountPath: '/tmp' },

@@ -8,8 +8,8 @@ import {
   operatorPods,
   type PolicyPeer,
   type PolicyRule,
-  podsHere,
   podsIn,
+  podsInOwnNamespace,
   policySpec,
   type RemotePeers,
   remotePeers,
@@ -18,7 +18,7 @@ import {
 export interface TesseraAccess {
   readonly operatorNamespace: string;
   /** Namespace of the organization's nodes and signers. */
-  readonly home: string;
+  readonly organizationNamespace: string;
   /** The consortium's members outside this cluster. */
   readonly remote: RemotePeers;
   /** Whether Tessera is exposed outside the cluster. */
@@ -36,29 +36,31 @@ export interface TesseraAccess {
  */
 export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): NetworkPolicy {
   const { name, namespace, owner } = frame;
-  const managers = consortiumPods(frame.consortium, 'tessera');
+  const tesseraPods = consortiumPods(frame.consortium, 'tessera');
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
-  const atHome = (podLabels: Record<string, string>) =>
-    access.home === namespace ? podsHere(podLabels) : podsIn(access.home, podLabels);
-  const ownNodes = atHome({ [labels.component]: 'node', [labels.organization]: frame.organization });
+  const inOrganizationNamespace = (podLabels: Record<string, string>) =>
+    access.organizationNamespace === namespace
+      ? podsInOwnNamespace(podLabels)
+      : podsIn(access.organizationNamespace, podLabels);
+  const ownNodes = inOrganizationNamespace({ [labels.component]: 'node', [labels.organization]: frame.organization });
   // Backup Jobs read an embedded database through the Tessera sidecar.
-  const backups = podsHere({ [labels.component]: 'backup', [labels.organization]: frame.organization });
-  const doors = access.signers.map((signer) => atHome({ [labels.signer]: signer }));
+  const backups = podsInOwnNamespace({ [labels.component]: 'backup', [labels.organization]: frame.organization });
+  const gateways = access.signers.map((signer) => inOrganizationNamespace({ [labels.signer]: signer }));
   return manifest(
     { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', name, namespace, labels: frameLabels(frame), owner },
     {
       spec: policySpec(
         frameSelector(frame),
         [
-          { port: ports.tesseraPeer, peers: [managers, ...remote] },
+          { port: ports.tesseraPeer, peers: [tesseraPods, ...remote] },
           { port: ports.tesseraQ2T, peers: [ownNodes] },
           { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...(access.database ? [] : [backups])] },
         ],
         [
-          { port: ports.tesseraPeer, peers: [managers] },
+          { port: ports.tesseraPeer, peers: [tesseraPods] },
           ...remotePeers(access.remote),
           ...(access.database ? [{ port: access.database.port, peers: access.database.peers }] : []),
-          { port: ports.ops, peers: doors },
+          { port: ports.ops, peers: gateways },
           ...access.vaults,
         ],
       ),

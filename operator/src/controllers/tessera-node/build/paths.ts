@@ -26,7 +26,7 @@ export const keysPaths = {
   databasePassword: '/etc/quorum/database-password',
 } as const;
 
-export const companionPaths = {
+export const tesseraSidecarPaths = {
   config: '/etc/quorum/companion',
   tls: '/etc/quorum/tls',
   operatorCa: '/etc/quorum/operator-ca',

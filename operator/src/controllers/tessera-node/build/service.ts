@@ -4,7 +4,7 @@ import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/t
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
 
-interface ExternalWay {
+interface ExternalServiceOptions {
   readonly type: 'LoadBalancer' | 'NodePort' | 'Address';
   /** Node port that the API server allocated. */
   readonly nodePort?: number | undefined;
@@ -19,7 +19,10 @@ interface ExternalWay {
  * matches Tessera's URL, because in-cluster peers use the same URL through the cluster IP. Type Address gets only a
  * cluster IP, and the user routes the address to it or to the pod.
  */
-export function externalTesseraService(frame: TesseraFrame, { type, nodePort, sources }: ExternalWay): Service {
+export function externalTesseraService(
+  frame: TesseraFrame,
+  { type, nodePort, sources }: ExternalServiceOptions,
+): Service {
   const { namespace, owner, external } = frame;
   const name = objectNames.externalPeerService(frame.name);
   const port = external?.port ?? ports.tesseraPeer;

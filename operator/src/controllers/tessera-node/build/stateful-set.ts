@@ -6,7 +6,7 @@ import { podAffinity } from '../../../domain/workload/affinity.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { podDefaults } from '../../../domain/workload/security.ts';
 import { payloadAnnotations } from '../payloads.ts';
-import { companionContainer, driverContainer, keysContainer, tesseraContainer } from './containers.ts';
+import { driverContainer, keysContainer, tesseraContainer, tesseraSidecarContainer } from './containers.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 import { volumes } from './volumes.ts';
 
@@ -55,7 +55,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): S
             initContainers: [
               ...driverContainer(frame, plan),
               keysContainer(frame, plan),
-              companionContainer(frame, plan),
+              tesseraSidecarContainer(frame, plan),
             ],
             containers: [tesseraContainer(frame, plan)],
             volumes: volumes(frame, plan),

@@ -41,9 +41,9 @@ export interface TesseraPlan {
   readonly keys: readonly TesseraKeyPlan[];
   readonly database: TesseraDatabase;
   /** CA certificates of the members, in PEM format. */
-  readonly memberAuthorities: readonly string[];
+  readonly memberCas: readonly string[];
   /** CA certificate for the organization's GoQuorum nodes, in PEM format. */
-  readonly nodesAuthority: string;
+  readonly nodesCa: string;
   /** Whether the genesis enables privacy enhancements. */
   readonly privacyEnhancements?: boolean | undefined;
   /** Public keys whose payloads the user has abandoned. */
@@ -68,7 +68,7 @@ export const MEMBERS_FILE = 'members.jks';
  * environment, because in the configuration it would look like a credential.
  */
 export const MEMBERS_PASSWORD = 'certificates';
-export const NODES_AUTHORITY_FILE = 'nodes-ca.crt';
+export const NODES_CA_FILE = 'nodes-ca.crt';
 
 /** Whether an encrypted database password must be inserted into the configuration when the pod starts. */
 export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolean {
@@ -129,7 +129,7 @@ function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
       sslConfig: {
         ...server,
         sslConfigType: 'SERVER_ONLY',
-        serverTrustCertificates: [`${config}/${NODES_AUTHORITY_FILE}`],
+        serverTrustCertificates: [`${config}/${NODES_CA_FILE}`],
       },
     },
     {

@@ -17,7 +17,7 @@ function secret(name: string, secretName: string, files?: Readonly<Record<string
   };
 }
 
-const asTheyAre = (files: readonly string[]) => Object.fromEntries(files.map((file) => [file, file]));
+const sameNames = (files: readonly string[]) => Object.fromEntries(files.map((file) => [file, file]));
 const configMap = (name: string): Volume => ({ name, configMap: { name, defaultMode: 0o444 } });
 
 /**
@@ -29,10 +29,10 @@ export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
     ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
     : { [KEYS_FILE]: KEYS_FILE };
   return [
-    secret('config', plan.configSecret, asTheyAre(plan.configFiles)),
+    secret('config', plan.configSecret, sameNames(plan.configFiles)),
     secret('tls', objectNames.tls(frame.name)),
     secret('keys-config', plan.configSecret, keys),
-    ...plan.keys.map(({ name, secretName, file }) => secret(`key-${name}`, secretName, asTheyAre([file]))),
+    ...plan.keys.map(({ name, secretName, file }) => secret(`key-${name}`, secretName, sameNames([file]))),
     ...(plan.password
       ? [secret('database-password', plan.password.secretName, { [plan.password.key]: 'password' })]
       : []),
@@ -42,7 +42,7 @@ export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
     { name: 'keys-tmp', emptyDir: { sizeLimit: '16Mi' } },
     ...(plan.driver ? [{ name: 'driver', emptyDir: { sizeLimit: '32Mi' } }] : []),
     { name: 'tessera-tmp', emptyDir: { sizeLimit: '256Mi' } },
-    secret('companion-config', plan.configSecret, asTheyAre(['companion.json'])),
+    secret('companion-config', plan.configSecret, sameNames(['companion.json'])),
     configMap(objectNames.operatorCa),
     configMap(objectNames.organizationCa),
     configMap(objectNames.membersCa),
@@ -52,7 +52,7 @@ export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
 
 function vaultVolumes(plan: TesseraPodPlan): Volume[] {
   return vaultKinds(plan.vaults).flatMap(({ type, credentials, environment, stores }) => [
-    secret(`vault-${type.toLowerCase()}`, credentials, asTheyAre(Object.keys(environment))),
+    secret(`vault-${type.toLowerCase()}`, credentials, sameNames(Object.keys(environment))),
     ...stores.map(({ file, secretName, key, passwordKey }) =>
       secret(`vault-${file}`, secretName, { [key]: file, [passwordKey]: 'password' }),
     ),

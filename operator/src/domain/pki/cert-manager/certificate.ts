@@ -1,9 +1,9 @@
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import { type CertificateFacts, inspect, saysExactly } from '../inspect.ts';
-import { lifeOf } from '../life.ts';
+import { type CertificateFields, inspect, matchesSubject } from '../inspect.ts';
+import { lifetimeDays } from '../life.ts';
 import {
-  AuthorityMissingError,
+  CaMissingError,
   type CertificateDeps,
   type CertificateRequest,
   type EnsuredCertificate,
@@ -19,7 +19,7 @@ import { certificateManifest } from './manifest.ts';
 const SHORTEST_HOURS = 1;
 
 /** cert-manager has not issued the certificate yet. */
-export class CertificatePendingError extends AuthorityMissingError {}
+export class CertificatePendingError extends CaMissingError {}
 
 /**
  * Applies a cert-manager Certificate with the requested names, usages, lifetime and key. cert-manager handles renewal.
@@ -38,17 +38,17 @@ export async function ensureManagedCertificate(
     labels,
     owner,
     issuer: source.issuer,
-    hours: Math.max(SHORTEST_HOURS, Math.ceil(lifeOf(request) * 24)),
+    hours: Math.max(SHORTEST_HOURS, Math.ceil(lifetimeDays(request) * 24)),
   });
   const live = await deps.client.get(CERTIFICATES, { namespace, name });
   const { object: certificate } = await deps.applier.apply(CERTIFICATES, desired, live ?? null);
-  const asked = await askForRenewal(deps, certificate, renewalRequest(request));
+  const requested = await requestRenewal(deps, certificate, renewalRequest(request));
   const secret = await readSecret();
   const pair = tlsPair(secret);
   const facts = pair && readable(pair.certificatePem);
-  if (!facts || asked || !saysExactly(facts, request) || facts.notAfter <= deps.now()) {
+  if (!facts || requested || !matchesSubject(facts, request) || facts.notAfter <= deps.now()) {
     throw new CertificatePendingError(
-      `waiting for cert-manager to issue Certificate ${namespace}/${name} from ${source.issuer.kind} ${source.issuer.name}${said(certificate)}`,
+      `waiting for cert-manager to issue Certificate ${namespace}/${name} from ${source.issuer.kind} ${source.issuer.name}${notReadyMessage(certificate)}`,
     );
   }
   if (isInFuture(facts.notBefore, deps.now())) {
@@ -64,7 +64,7 @@ export async function ensureManagedCertificate(
 }
 
 /** Treats a damaged certificate as missing. cert-manager repairs its Secret. */
-function readable(pem: string): CertificateFacts | undefined {
+function readable(pem: string): CertificateFields | undefined {
   try {
     return inspect(pem);
   } catch {
@@ -73,7 +73,7 @@ function readable(pem: string): CertificateFacts | undefined {
 }
 
 /** Requests a renewal by setting condition Issuing, as `cmctl renew` does. Returns true if this call requested one. */
-async function askForRenewal(
+async function requestRenewal(
   deps: CertificateDeps,
   certificate: Certificate,
   request: string | undefined,
@@ -101,7 +101,7 @@ async function askForRenewal(
 }
 
 /** Formats cert-manager's message for a Certificate that is not ready. */
-function said(certificate: Certificate): string {
+function notReadyMessage(certificate: Certificate): string {
   const ready = certificate.status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.message && ready.status !== 'True'
     ? `: ${ready.message}`

@@ -55,15 +55,15 @@ afterAll(async () => {
   await store.close();
 });
 
-const ask = (method: LocalMethod, more: object = {}) => {
+const call = (method: LocalMethod, more: object = {}) => {
   const identity = { kind: 'token' as const, issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
   const transaction = { from: hsm.account.address, to: `0x${'c0'.repeat(20)}`, gas: '0xffff', value: '0x1', ...more };
   return signer.handle(method, [transaction], { identity, rules: [] });
 };
 
 test('does not count earlier nonces as foreign when the first request is eth_signTransaction', async () => {
-  await ask('eth_signTransaction', { nonce: '0x99' });
-  await ask('eth_sendTransaction');
+  await call('eth_signTransaction', { nonce: '0x99' });
+  await call('eth_sendTransaction');
   expect(foreign).toBe(0);
   const rows = await store.query<{ nonce: string }>('SELECT nonce FROM transactions');
   expect(rows.map(({ nonce }) => Number(nonce))).toEqual([50]);

@@ -9,7 +9,7 @@ import type { Intent } from '../../../base/intent.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import { refusalEntry } from '../../audit/entry.ts';
 import type { RefusalLog } from '../../audit/refusals.ts';
-import { type Permit, takenBy } from '../../policies/check.ts';
+import { chargedWei, type Permit } from '../../policies/check.ts';
 import type { PolicyEngine } from '../../policies/engine.ts';
 import { LockedAccount } from './locked.ts';
 import { chainNonce } from './nonces.ts';
@@ -55,8 +55,8 @@ export class PolicyAuthorizer implements Authorizer {
     intent: Intent,
   ): Promise<readonly string[]> {
     const permits = this.#permits(caller, account, intent);
-    const free = freely(permits);
-    return [free?.rule ?? (await locked.spending.charge(id, permits, takenBy(intent)))];
+    const free = unlimitedPermit(permits);
+    return [free?.rule ?? (await locked.spending.charge(id, permits, chargedWei(intent)))];
   }
 
   /**
@@ -65,7 +65,7 @@ export class PolicyAuthorizer implements Authorizer {
    */
   async spend(caller: Caller, account: Account, intent: Intent): Promise<readonly string[]> {
     return this.recorded(caller, account, intent, async () => {
-      const free = freely(this.#permits(caller, account, intent));
+      const free = unlimitedPermit(this.#permits(caller, account, intent));
       if (free !== undefined) return [free.rule];
       try {
         // This may be the account's first signature, so seed its nonce row from the chain.
@@ -111,7 +111,7 @@ export class PolicyAuthorizer implements Authorizer {
 }
 
 /** Finds a permit without a daily limit. */
-function freely(permits: readonly Permit[]): Permit | undefined {
+function unlimitedPermit(permits: readonly Permit[]): Permit | undefined {
   return permits.find(({ budgets }) => budgets.length === 0);
 }
 

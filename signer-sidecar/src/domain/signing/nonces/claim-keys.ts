@@ -1,15 +1,15 @@
 /** Claims and releases the idempotency keys of a batch, under the account's lock. */
 import type { Queries } from '../../../adapters/store/store.ts';
 import { earlierNotSettled, idempotencyConflict } from '../../../base/errors.ts';
-import type { Decision, Waiting } from './nonce-batch.ts';
+import type { Decision, QueuedRequest } from './nonce-batch.ts';
 
 /** Claims a batch's idempotency keys and finds the requests that repeat an earlier one. */
 export async function claimKeys(
   queries: Queries,
-  batch: Waiting[],
-): Promise<{ decisions: Map<Waiting, Decision>; repeats: Map<Waiting, string> }> {
-  const decisions = new Map<Waiting, Decision>();
-  const repeats = new Map<Waiting, string>();
+  batch: QueuedRequest[],
+): Promise<{ decisions: Map<QueuedRequest, Decision>; repeats: Map<QueuedRequest, string> }> {
+  const decisions = new Map<QueuedRequest, Decision>();
+  const repeats = new Map<QueuedRequest, string>();
   for (const waiting of batch) {
     const { issuer, subject, idempotencyKey, requestHash } = waiting.request;
     if (idempotencyKey === undefined) continue;
@@ -56,8 +56,8 @@ export async function claimKeys(
 /** Frees the keys of requests that failed. */
 export async function releaseKeys(
   queries: Queries,
-  fresh: Waiting[],
-  decisions: Map<Waiting, Decision>,
+  fresh: QueuedRequest[],
+  decisions: Map<QueuedRequest, Decision>,
 ): Promise<void> {
   for (const waiting of fresh) {
     const { issuer, subject, idempotencyKey } = waiting.request;

@@ -18,7 +18,7 @@ import {
 import { TestEndpoint } from '../../../../test/store/endpoint-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import { type PostgresOptions, PostgresStore } from '../../../adapters/store/postgres.ts';
-import { startDoor } from '../../../programs/door.ts';
+import { startGateway } from '../../../programs/door.ts';
 import { defaultRepair } from '../transactions/repair.ts';
 
 const log = pino({ level: 'silent' });
@@ -60,10 +60,10 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
   async function setStandbys(names: string): Promise<void> {
     await primary.sql(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
     await primary.sql('SELECT pg_reload_conf()');
-    await sees(`pg_stat_replication WHERE sync_state = '${names === '' ? 'async' : 'sync'}'`);
+    await waitForRows(`pg_stat_replication WHERE sync_state = '${names === '' ? 'async' : 'sync'}'`);
   }
 
-  const sees = (rows: string, server = primary) =>
+  const waitForRows = (rows: string, server = primary) =>
     until(async () => (await server.sql(`SELECT FROM ${rows}`)).length > 0);
 
   async function openStore(options: PostgresOptions = {}): Promise<PostgresStore> {
@@ -83,14 +83,14 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
       signer: testSigner(hsm.account),
     });
     const repair = { ...defaultRepair, intervalMs: 100, graceSeconds: 0.5 };
-    const door = kept(
-      await startDoor(config, log, { hsm, store: await openStore(options), checkpoints: noCheckpoints, repair }),
+    const replica = kept(
+      await startGateway(config, log, { hsm, store: await openStore(options), checkpoints: noCheckpoints, repair }),
     );
     /** @returns the hash, or the reason of the error */
     const ask = async (key: string): Promise<string> => {
       const fields = { from: hsm.account.address, to: `0x${'b1'.repeat(20)}`, gas: '0x8000', data: key };
       const send = { token, headers: { 'idempotency-key': key } };
-      const { body } = await post(door.ports.door, pki, rpc('eth_sendTransaction', [fields]), send);
+      const { body } = await post(replica.ports.door, pki, rpc('eth_sendTransaction', [fields]), send);
       return body.result ?? body.error.data.reason;
     };
     const send = async (key: string): Promise<string> => {
@@ -121,27 +121,27 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
   ])('a commit whose wait for the standby %s is neither acknowledged nor sent', async (_, end) => {
     const [first, second] = [await gateway('one'), await gateway('two')];
     await first.send('0x01');
-    await sees("transactions WHERE status = 'mined'");
+    await waitForRows("transactions WHERE status = 'mined'");
     // The audit entry is committed by now.
     hsm.before = async () => link.silence();
     const answers = [first.ask('0x02')];
-    await sees(WAITING_COMMIT);
+    await waitForRows(WAITING_COMMIT);
     await primary.sql(`SELECT ${end}(pid) FROM ${WAITING_COMMIT}`);
-    await sees('transactions WHERE nonce = 1');
+    await waitForRows('transactions WHERE nonce = 1');
 
     // The row is visible. The repeated request and the repair loops wait for the standby, or for each other.
     answers.push(second.ask('0x02'));
     const waits = (text: string) =>
       `pg_stat_activity WHERE wait_event IN ('SyncRep', 'transactionid', 'tuple') AND query LIKE '%${text}%'`;
-    await sees(waits('SET status = status'));
-    await sees(waits('SET followed'));
+    await waitForRows(waits('SET status = status'));
+    await waitForRows(waits('SET followed'));
     expect(await nonces('pending')).toBe(1);
 
     await promote();
     for (const answer of await Promise.all(answers))
       expect(answer).toBeOneOf(['database_unavailable', 'outcome_unknown']);
     const hash = await second.send('0x02');
-    await sees(`transactions WHERE hash = '${hash}' AND status = 'mined'`, replica);
+    await waitForRows(`transactions WHERE hash = '${hash}' AND status = 'mined'`, replica);
     expect(await nonces('pending')).toBe(2);
   });
 
@@ -153,7 +153,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     expect(await nonces('pending')).toBe(1);
     await setStandbys('');
     const hash = await only.send('0x02');
-    await sees(`transactions WHERE hash = '${hash}' AND status = 'mined'`);
+    await waitForRows(`transactions WHERE hash = '${hash}' AND status = 'mined'`);
     expect(await nonces('pending')).toBe(2);
   });
 
@@ -165,22 +165,22 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
         WHILE NOT EXISTS (SELECT FROM go) LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER hold AFTER INSERT ON transactions INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hold()`);
     const answer = only.ask('0x02');
-    await sees("pg_stat_activity WHERE wait_event = 'PgSleep'");
+    await waitForRows("pg_stat_activity WHERE wait_event = 'PgSleep'");
     endpoint.silence();
     await primary.sql('INSERT INTO go DEFAULT VALUES');
-    await sees('transactions WHERE nonce = 1', replica);
+    await waitForRows('transactions WHERE nonce = 1', replica);
     await promote();
     const [row] = await replica.sql<{ hash: string }>('SELECT hash FROM transactions WHERE nonce = 1');
     expect(await answer).toBeOneOf([row!.hash, 'outcome_unknown']);
     expect(await only.send('0x02')).toBe(row!.hash);
-    await sees("transactions WHERE nonce = 1 AND status = 'mined'", replica);
+    await waitForRows("transactions WHERE nonce = 1 AND status = 'mined'", replica);
     expect(await nonces('pending')).toBe(2);
   });
 
   test('a lost transaction that no node has is not sent, and its request is signed again once its nonce is used', async () => {
     const only = await gateway('one');
     await only.send('0x01');
-    await sees("transactions WHERE status = 'mined'");
+    await waitForRows("transactions WHERE status = 'mined'");
     await setStandbys('');
     link.silence();
     await chain.rpc('evm_setIntervalMining', [0]);
@@ -188,11 +188,11 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await primary.kill();
     await chain.rpc('anvil_dropTransaction', [lost]);
     await promote();
-    await sees("transactions WHERE purpose = 'filler'", replica);
+    await waitForRows("transactions WHERE purpose = 'filler'", replica);
     expect(await only.ask('0x02')).toBe('outcome_unknown');
     await chain.rpc('evm_setIntervalMining', [1]);
     const hash = await only.send('0x02');
-    await sees(`transactions WHERE hash = '${hash}' AND nonce = 2 AND status = 'mined'`, replica);
+    await waitForRows(`transactions WHERE hash = '${hash}' AND nonce = 2 AND status = 'mined'`, replica);
     expect(await chain.rpc('eth_getTransactionByHash', [lost])).toBeNull();
   });
 
@@ -202,11 +202,11 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
   ])('recovery waits $seconds s for a missing gateway (transactions lost: $lost)', async ({ seconds, lost }) => {
     const only = await gateway('one');
     await only.send('0x01');
-    await sees("transactions WHERE status = 'mined'");
+    await waitForRows("transactions WHERE status = 'mined'");
     await primary.sql("INSERT INTO gateways (name, server) SELECT 'gone', server FROM gateways");
     if (lost) await chain.rpc('anvil_setNonce', [hsm.account.address, '0x2']);
     await promote();
-    await sees(
+    await waitForRows(
       "gateways WHERE name = 'one' AND server NOT IN (SELECT server FROM gateways WHERE name = 'gone')",
       replica,
     );
@@ -243,7 +243,11 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     endpoint.target = replica.config.port;
     // Open connections to a writable server show no fault. Only a new connection finds the new server.
     if (how === 'still accepts writes') await ports(8);
-    else await sees("pg_stat_activity WHERE query LIKE '%transaction_read_only%' AND pid <> pg_backend_pid()", replica);
+    else
+      await waitForRows(
+        "pg_stat_activity WHERE query LIKE '%transaction_read_only%' AND pid <> pg_backend_pid()",
+        replica,
+      );
     expect(await ports(4)).toEqual([replica.config.port]);
     expect(await apart()).toEqual([{ port: replica.config.port }]);
   });

@@ -5,7 +5,7 @@
  * docs/adr/0031-recovery-after-a-database-failover.md.
  */
 import type { Logger } from 'pino';
-import { askInParts } from '../../../adapters/geth/receipts.ts';
+import { batchWithSplitting } from '../../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import {
   checkIn,
@@ -158,7 +158,7 @@ export class FailoverRecovery {
   /** @returns the rows whose transactions a node has, or undefined if no node responds */
   async #atNode(rows: NewTransaction[]): Promise<Set<NewTransaction> | undefined> {
     const calls = rows.map(({ hash }) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
-    const answers = await askInParts(this.#parts.chain, calls).catch(() => undefined);
+    const answers = await batchWithSplitting(this.#parts.chain, calls).catch(() => undefined);
     if (answers === undefined || answers.some((answer) => 'error' in answer)) return undefined;
     return new Set(rows.filter((_, index) => (answers[index] as { result: unknown }).result !== null));
   }

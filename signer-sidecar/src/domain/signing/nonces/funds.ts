@@ -16,7 +16,7 @@ export interface Outflow {
 }
 
 /** Timeout of node calls, which run while the account's lock is held. */
-const ASK_TIMEOUT_MS = 5_000;
+const NODE_TIMEOUT_MS = 5_000;
 
 interface Head {
   /** Block number as a hex quantity. */
@@ -45,12 +45,12 @@ export class Funds {
 
   /** @throws RpcError if funds are insufficient or the node does not respond */
   async check(chain: ChainClient, { native, token }: Outflow): Promise<void> {
-    if (native > 0n) await this.#enough(chain, '', native);
-    if (token !== undefined) await this.#enough(chain, token.address, token.amount);
+    if (native > 0n) await this.#assertEnough(chain, '', native);
+    if (token !== undefined) await this.#assertEnough(chain, token.address, token.amount);
   }
 
   /** @param token empty for the native coin */
-  async #enough(chain: ChainClient, token: string, wanted: bigint): Promise<void> {
+  async #assertEnough(chain: ChainClient, token: string, wanted: bigint): Promise<void> {
     const balance = await this.#balance(chain, token);
     const open = await this.#sent(chain);
     const onTheWay = (open.get(token) ?? 0n) + this.#taken(token);
@@ -69,15 +69,17 @@ export class Funds {
   async #balance(chain: ChainClient, token: string): Promise<bigint> {
     const known = this.#balances.get(token);
     if (known !== undefined) return known;
-    const asked = this.#askHead(chain).then(({ block }) =>
-      soon(token === '' ? nativeBalance(chain, this.#address, block) : balanceOf(chain, token, this.#address, block)),
+    const balance = this.#readHead(chain).then(({ block }) =>
+      withTimeout(
+        token === '' ? nativeBalance(chain, this.#address, block) : balanceOf(chain, token, this.#address, block),
+      ),
     );
-    this.#balances.set(token, asked);
-    return asked;
+    this.#balances.set(token, balance);
+    return balance;
   }
 
-  #askHead(chain: ChainClient): Promise<Head> {
-    this.#head ??= soon(
+  #readHead(chain: ChainClient): Promise<Head> {
+    this.#head ??= withTimeout(
       (async () => {
         const block = (await chain.call('eth_blockNumber', [])) as string;
         const count = (await chain.call('eth_getTransactionCount', [this.#address, block])) as string;
@@ -97,7 +99,7 @@ export class Funds {
   }
 
   async #readSent(chain: ChainClient): Promise<Map<string, bigint>> {
-    const { nonce } = await this.#askHead(chain);
+    const { nonce } = await this.#readHead(chain);
     const rows = await this.#queries.query<{ token: string; native: string; amount: string }>(
       `SELECT a.token, sum(a.native)::text AS native, sum(a.amount)::text AS amount
        FROM transaction_amounts a JOIN transactions t ON t.id = a.transaction_id
@@ -152,10 +154,10 @@ async function nativeBalance(chain: ChainClient, address: string, block: string)
   return BigInt((await chain.call('eth_getBalance', [address, block])) as string);
 }
 
-async function soon<T>(work: Promise<T>): Promise<T> {
+async function withTimeout<T>(work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(upstreamUnavailable(new Error('the balance request timed out'))), ASK_TIMEOUT_MS);
+    timer = setTimeout(() => reject(upstreamUnavailable(new Error('the balance request timed out'))), NODE_TIMEOUT_MS);
   });
   try {
     return await Promise.race([work, late]);

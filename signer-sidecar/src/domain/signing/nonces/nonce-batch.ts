@@ -40,7 +40,7 @@ export interface StoredTransaction {
 }
 
 /** A queued request. */
-export interface Waiting {
+export interface QueuedRequest {
   id: string;
   acceptedAt: string;
   request: NonceRequest;
@@ -52,7 +52,7 @@ export interface Waiting {
 export type Decision = { stored: StoredTransaction } | { error: unknown };
 
 interface AtNonce<Transaction> {
-  waiting: Waiting;
+  waiting: QueuedRequest;
   nonce: number;
   transaction: Transaction;
 }
@@ -62,9 +62,9 @@ interface AtNonce<Transaction> {
  * request.
  */
 export async function prepareInOrder(
-  fresh: Waiting[],
+  fresh: QueuedRequest[],
   first: number,
-  decisions: Map<Waiting, Decision>,
+  decisions: Map<QueuedRequest, Decision>,
   account: LockedAccount,
 ): Promise<AtNonce<PreparedTransaction>[]> {
   const prepared: AtNonce<PreparedTransaction>[] = [];
@@ -87,17 +87,17 @@ export async function prepareInOrder(
 }
 
 /** Minimum time without a signature before the HSM counts as hung, and the initial limit before any measurement. */
-const SILENCE_MS = 250;
-const FIRST_SILENCE_MS = 1_000;
+const MIN_HANG_MS = 250;
+const INITIAL_HANG_MS = 1_000;
 /** The hang limit as a multiple of the usual gap between signatures. */
-const SILENCE_TIMES = 4;
+const HANG_FACTOR = 4;
 
 /** Adapts the hang limit to the HSM's speed, so that a slow HSM does not get every signing request twice. */
-export class Silence {
-  #usualMs = FIRST_SILENCE_MS / SILENCE_TIMES;
+export class HangLimit {
+  #usualMs = INITIAL_HANG_MS / HANG_FACTOR;
 
   get limitMs(): number {
-    return Math.max(SILENCE_MS, this.#usualMs * SILENCE_TIMES);
+    return Math.max(MIN_HANG_MS, this.#usualMs * HANG_FACTOR);
   }
 
   /** @param longestMs the longest gap between a batch's signatures, not counting retries */
@@ -112,10 +112,10 @@ export class Silence {
  */
 async function signAll(
   transactions: readonly PreparedTransaction[],
-  silence: Silence,
+  hangLimit: HangLimit,
 ): Promise<PromiseSettledResult<SignedTransaction>[]> {
   const hanging = Promise.withResolvers<boolean>();
-  const timer = setTimeout(hanging.resolve, silence.limitMs, true);
+  const timer = setTimeout(hanging.resolve, hangLimit.limitMs, true);
   let endedAt = performance.now();
   let longestMs = 0;
   const failed = () => {
@@ -135,20 +135,20 @@ async function signAll(
   };
   const results = await Promise.allSettled(transactions.map(one));
   clearTimeout(timer);
-  if (longestMs > 0) silence.learn(longestMs);
+  if (longestMs > 0) hangLimit.learn(longestMs);
   return results;
 }
 
 /** Signs concurrently. If one signature fails, all later ones fail too, because they would leave a nonce gap. */
 export async function signInOrder(
   prepared: AtNonce<PreparedTransaction>[],
-  decisions: Map<Waiting, Decision>,
-  silence: Silence,
+  decisions: Map<QueuedRequest, Decision>,
+  hangLimit: HangLimit,
 ): Promise<AtNonce<SignedTransaction>[]> {
   const signed: AtNonce<SignedTransaction>[] = [];
   const results = await signAll(
     prepared.map(({ transaction }) => transaction),
-    silence,
+    hangLimit,
   );
   for (const [index, result] of results.entries()) {
     const { waiting, nonce } = prepared[index]!;
@@ -173,8 +173,8 @@ function wrongNonce(given: number | undefined, next: number): RpcError | undefin
 export async function repeated(
   queries: Queries,
   id: string,
-  decisions: Map<Waiting, Decision>,
-  batch: Waiting[],
+  decisions: Map<QueuedRequest, Decision>,
+  batch: QueuedRequest[],
 ): Promise<Decision> {
   const sibling = batch.find((waiting) => waiting.id === id);
   if (sibling !== undefined) {
@@ -191,13 +191,17 @@ export async function repeated(
 }
 
 /** Finds which requests were stored after a COMMIT that got no response. */
-export async function lookUp(queries: Queries, batch: Waiting[], cause: unknown): Promise<Map<Waiting, Decision>> {
+export async function lookUp(
+  queries: Queries,
+  batch: QueuedRequest[],
+  cause: unknown,
+): Promise<Map<QueuedRequest, Decision>> {
   const rows = await queries.query<{ id: string; nonce: string | number; raw: string; hash: string; status: string }>(
     'SELECT id, nonce, raw, hash, status FROM transactions WHERE id = ANY($1::uuid[])',
     [batch.map(({ id }) => id)],
   );
   const byId = new Map(rows.map((row) => [row.id, row]));
-  const decisions = new Map<Waiting, Decision>();
+  const decisions = new Map<QueuedRequest, Decision>();
   for (const waiting of batch) {
     const row = byId.get(waiting.id);
     if (row === undefined) decisions.set(waiting, { error: databaseUnavailable(cause) });

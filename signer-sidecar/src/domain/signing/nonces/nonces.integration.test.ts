@@ -8,7 +8,7 @@ import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { TestPki } from '../../../../test/gateway/door-fixture.ts';
 import { failCommits } from '../../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
-import type { ChainClient, UpstreamAnswer } from '../../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../../adapters/store/postgres.ts';
 import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
@@ -37,7 +37,7 @@ class CountingChain implements ChainClient {
   async call(): Promise<unknown> {
     return `0x${this.count.toString(16)}`;
   }
-  async batch(): Promise<UpstreamAnswer[]> {
+  async batch(): Promise<UpstreamResponse[]> {
     return [];
   }
 }

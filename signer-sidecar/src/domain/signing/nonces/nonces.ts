@@ -24,14 +24,14 @@ import type { FailoverRecovery } from './failover.ts';
 import { LockedAccount } from './locked.ts';
 import {
   type Decision,
+  HangLimit,
   lookUp,
   type NonceRequest,
   prepareInOrder,
+  type QueuedRequest,
   repeated,
-  Silence,
   type StoredTransaction,
   signInOrder,
-  type Waiting,
 } from './nonce-batch.ts';
 
 export type { NonceRequest, StoredTransaction } from './nonce-batch.ts';
@@ -44,7 +44,7 @@ const RECOVERY_WAIT_MS = 3_000;
 const RETRY_MS = 250;
 
 interface Queue {
-  waiting: Waiting[];
+  waiting: QueuedRequest[];
   running: boolean;
   /** Result of the request that was queued last. */
   last?: Promise<unknown>;
@@ -59,7 +59,7 @@ interface Lock {
 }
 
 interface Decided extends Lock {
-  readonly decisions: Map<Waiting, Decision>;
+  readonly decisions: Map<QueuedRequest, Decision>;
   readonly rows: NewTransaction[];
   /** Number of nonces used on the chain but unknown to the database. */
   readonly foreign: number;
@@ -72,7 +72,7 @@ export class NonceAllocator {
   readonly #log: Logger;
   readonly #onForeign: (address: string, count: number) => void;
   readonly #recovery: FailoverRecovery | undefined;
-  readonly #silence = new Silence();
+  readonly #hangLimit = new HangLimit();
   readonly #queues = new Map<string, Queue>();
 
   /**
@@ -160,9 +160,9 @@ export class NonceAllocator {
     return queue.floor.value;
   }
 
-  async #settle(address: string, batch: Waiting[]): Promise<void> {
+  async #settle(address: string, batch: QueuedRequest[]): Promise<void> {
     let decided: Decided | undefined;
-    let decisions: Map<Waiting, Decision>;
+    let decisions: Map<QueuedRequest, Decision>;
     try {
       const { rows, server, foreign, ...rest } = await this.#locked(address, async (queries, lock) => {
         decided = await this.#decide(queries, address, batch, lock);
@@ -210,7 +210,7 @@ export class NonceAllocator {
     }
   }
 
-  async #decide(queries: Transaction, address: string, batch: Waiting[], lock: Lock): Promise<Decided> {
+  async #decide(queries: Transaction, address: string, batch: QueuedRequest[], lock: Lock): Promise<Decided> {
     const { next, floor } = lock;
     const first = Math.max(next, floor);
     const foreign = floor > next ? floor - next - (await countKnown(queries, address, next, floor)) : 0;
@@ -220,7 +220,7 @@ export class NonceAllocator {
     const prepared = await prepareInOrder(fresh, first, decisions, account);
     const entries = prepared.map(({ transaction }) => transaction.entry);
     await this.#audit.commit(entries, address, queries.apart);
-    const signed = await signInOrder(prepared, decisions, this.#silence);
+    const signed = await signInOrder(prepared, decisions, this.#hangLimit);
     await releaseKeys(queries, fresh, decisions);
     const rows = signed.map(({ waiting, nonce, transaction }) => this.#row(address, waiting, nonce, transaction));
     await insertTransactions(queries, rows);
@@ -240,7 +240,7 @@ export class NonceAllocator {
     this.#onForeign(address, count);
   }
 
-  #row(address: string, waiting: Waiting, nonce: number, transaction: SignedTransaction): NewTransaction {
+  #row(address: string, waiting: QueuedRequest, nonce: number, transaction: SignedTransaction): NewTransaction {
     const { id, acceptedAt, request } = waiting;
     const { issuer, subject, requestHash, idempotencyKey, privateSend } = request;
     const { raw, hash } = transaction;
@@ -263,10 +263,10 @@ export class NonceAllocator {
    */
   async #afterUnknownCommit(
     address: string,
-    batch: Waiting[],
+    batch: QueuedRequest[],
     { floor, rows, server }: Decided,
     cause: unknown,
-  ): Promise<Map<Waiting, Decision>> {
+  ): Promise<Map<QueuedRequest, Decision>> {
     const recent = { rows, server, confirmed: false };
     this.#recovery?.remember(recent);
     const deadline = performance.now() + COMMIT_LOOKUP_MS;

@@ -29,7 +29,7 @@ export class Allocation implements Disposable {
       ...request,
       prepare: async (nonce, rules) => {
         this.#reserved.resolve({ nonce, rules });
-        return { entry: (await this.#entry.promise) ?? abandoned(), sign: () => this.#askHsm() };
+        return { entry: (await this.#entry.promise) ?? abandoned(), sign: () => this.#callHsm() };
       },
     });
     // The current step reports a failure. An abandoned allocation has no current step.
@@ -64,7 +64,7 @@ export class Allocation implements Disposable {
   }
 
   /** The allocator calls this only after it has committed the audit entries. */
-  async #askHsm(): Promise<SignedTransaction> {
+  async #callHsm(): Promise<SignedTransaction> {
     this.#audited.resolve();
     const sign = (await this.#sign.promise) ?? abandoned();
     const signed = await sign();

@@ -59,7 +59,7 @@ beforeEach(() => {
 
 let seed = 40;
 /** Starts a signer with two accounts, of which the second is retired. */
-async function sidecar(changes: Partial<SignerParts> = {}, config: object = {}) {
+async function startSigner(changes: Partial<SignerParts> = {}, config: object = {}) {
   seed += 1;
   const hsm = new MemoryHsm(seed);
   const retired = { name: 'old', address: `0x${'0d'.repeat(19)}${seed}`, keyId: '02', retired: true };
@@ -73,7 +73,7 @@ async function sidecar(changes: Partial<SignerParts> = {}, config: object = {}) 
     chain,
     log,
     repair,
-    checkpoints: { everyEntries: 1, everySeconds: 0, lookMs: 20 },
+    checkpoints: { everyEntries: 1, everySeconds: 0, pollMs: 20 },
     ...changes,
   });
   signer.start();
@@ -135,7 +135,7 @@ test('an anchor exposes a truncated log and a rewritten checkpoint', async () =>
 test('anchors the last checkpoint on schedule, with an audit entry, once the account can sign', async () => {
   let open = false;
   const config = { anchor: { everySeconds: 3_600 } };
-  const { hsm, signer, ask } = await sidecar({ anchorPollMs: 20 }, config);
+  const { hsm, signer, ask } = await startSigner({ anchorPollMs: 20 }, config);
   hsm.ready = () => open;
   (hsm as { idle?: () => boolean }).idle = () => !open;
   await ask('personal_sign', ['0x68656c6c6f', hsm.account.address]);
@@ -171,7 +171,7 @@ test('a mined anchor is found on the chain and matches its checkpoint', async ()
   const own = new EmbeddedStore('memory://', log);
   try {
     const parts = { store: own, chain: upstream, anchorPollMs: 20 };
-    const { hsm, signer, ask } = await sidecar(parts, { anchor: { everySeconds: 3_600 } });
+    const { hsm, signer, ask } = await startSigner(parts, { anchor: { everySeconds: 3_600 } });
     const { address } = hsm.account;
     await ask('personal_sign', ['0x68656c6c6f', address]);
     await until(async () => Number(await evm.rpc('eth_getTransactionCount', [address, 'latest'])) === 1);
@@ -201,7 +201,7 @@ test("signs checkpoints with the service token's key and not with an account key
   const key: CheckpointKey = serviceCheckpointKey(hsm, service.keys[0]!.id);
   try {
     const before = (await lines()).length;
-    const { hsm: account, signer, ask } = await sidecar({ checkpointKey: key });
+    const { hsm: account, signer, ask } = await startSigner({ checkpointKey: key });
     await ask('personal_sign', ['0x68656c6c6f', account.account.address]);
     await vi.waitFor(async () => expect((await lines()).length).toBeGreaterThan(before), 30_000);
     await signer.stop();
@@ -221,14 +221,14 @@ test("signs checkpoints with the service token's key and not with an account key
 });
 
 test('refuses a retired or unknown account and audits the refusal', async () => {
-  const { retired, hsm, signer, ask } = await sidecar();
+  const { retired, hsm, signer, ask } = await startSigner();
   expect(await ask('eth_accounts', [])).toEqual([hsm.account.address]);
-  const stranger = `0x${'99'.repeat(20)}`;
+  const unknownAccount = `0x${'99'.repeat(20)}`;
   for (const [address, reason] of [
     [retired.address, 'retired_account'],
-    [stranger, 'unknown_account'],
+    [unknownAccount, 'unknown_account'],
   ] as const) {
-    const asked = [{ from: address, to: stranger, value: '0x1', gas: '0xffff' }];
+    const asked = [{ from: address, to: unknownAccount, value: '0x1', gas: '0xffff' }];
     await expect(ask('eth_sendTransaction', asked)).rejects.toMatchObject({ code: -32602, data: { reason } });
     await expect(ask('personal_sign', ['0x00', address])).rejects.toMatchObject({ data: { reason } });
     const found = (await entries()).filter(({ account }) => account === address);
@@ -251,7 +251,7 @@ test('audits refusals without a session, rate-limits those entries and counts th
       },
     },
   ];
-  const { hsm, signer, ask } = await sidecar({ authorizers });
+  const { hsm, signer, ask } = await startSigner({ authorizers });
   const sign = () => ask('personal_sign', ['0x00', hsm.account.address]).catch((error) => error as RpcError);
   const refused = await Promise.all(Array.from({ length: 500 }, sign));
   for (const error of refused) expect(error).toMatchObject({ data: { reason: 'session_required' } });
@@ -260,8 +260,8 @@ test('audits refusals without a session, rate-limits those entries and counts th
   );
   expect(added.length).toBeGreaterThan(5);
   expect(added.length).toBeLessThan(40);
-  const told = added.map(({ verdict }) => Number(/^(\d+) refusals before/.exec(verdict.rules.at(-1))?.[1] ?? 0));
-  const leftOut = told.reduce((sum, count) => sum + count, signer.context.refusals.leftOut);
+  const reported = added.map(({ verdict }) => Number(/^(\d+) refusals before/.exec(verdict.rules.at(-1))?.[1] ?? 0));
+  const leftOut = reported.reduce((sum, count) => sum + count, signer.context.refusals.leftOut);
   expect(added.length + leftOut).toBe(500);
   // A malformed request is not a signing attempt.
   await expect(ask('personal_sign', ['zz'])).rejects.toMatchObject({ code: -32602 });

@@ -23,7 +23,7 @@ export interface AnchorOptions {
   /** Interval between anchors. An anchor is sent only if there is a new checkpoint. */
   everySeconds: number;
   /** Poll interval, in milliseconds. */
-  lookMs: number;
+  pollMs: number;
 }
 
 export class Anchorer {
@@ -40,13 +40,13 @@ export class Anchorer {
 
   start(): void {
     const turn = () => {
-      this.#running = this.look()
+      this.#running = this.anchorIfDue()
         .then(
           () => undefined,
           (error) => this.#context.log.warn({ err: error }, 'failed to anchor an audit checkpoint; retrying'),
         )
         .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.lookMs).unref();
+          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.pollMs).unref();
         });
     };
     turn();
@@ -59,7 +59,7 @@ export class Anchorer {
   }
 
   /** Sends an anchor if one is due and the account can sign. */
-  async look(): Promise<(Anchor & { transaction: string }) | undefined> {
+  async anchorIfDue(): Promise<(Anchor & { transaction: string }) | undefined> {
     const { hsm, store, log } = this.#context;
     if (!hsm.ready()) return undefined;
     const anchor = await claim(store, this.#options);

@@ -12,7 +12,7 @@ export interface ChainFacts {
 export class ChainFactsCache {
   readonly #chain: ChainClient;
   readonly #ttlMs: number;
-  #asked: { at: number; facts: Promise<ChainFacts> } | undefined;
+  #cached: { at: number; facts: Promise<ChainFacts> } | undefined;
 
   constructor(chain: ChainClient, ttlMs = 1_000) {
     this.#chain = chain;
@@ -21,17 +21,17 @@ export class ChainFactsCache {
 
   get(): Promise<ChainFacts> {
     const now = performance.now();
-    if (this.#asked === undefined || now - this.#asked.at > this.#ttlMs) {
-      const facts = this.#ask();
-      this.#asked = { at: now, facts };
+    if (this.#cached === undefined || now - this.#cached.at > this.#ttlMs) {
+      const facts = this.#fetch();
+      this.#cached = { at: now, facts };
       facts.catch(() => {
-        this.#asked = undefined;
+        this.#cached = undefined;
       });
     }
-    return this.#asked.facts;
+    return this.#cached.facts;
   }
 
-  async #ask(): Promise<ChainFacts> {
+  async #fetch(): Promise<ChainFacts> {
     const [price, block] = await Promise.all([
       this.#chain.call('eth_gasPrice', []),
       this.#chain.call('eth_getBlockByNumber', ['latest', false]),

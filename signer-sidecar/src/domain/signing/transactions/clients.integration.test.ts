@@ -42,7 +42,7 @@ import {
 } from '../../../../test/gateway/door-fixture.ts';
 import { type TestUser, TestUsers } from '../../../../test/gateway/users-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../../test/token/softhsm-fixture.ts';
-import { type RunningDoor, startDoor } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/door.ts';
 
 /** Stores 42 at slot 0 when created; returns slot 0; a call with any data reverts. */
 const CONTRACT = '0x602a6000556014601160003960146000f336600f5760005460005260206000f35b600080fd';
@@ -53,23 +53,23 @@ let pki: TestPki;
 let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let token: TokenMaker;
 let hsmToken: TestToken;
-const authorities = getCACertificates('default');
+const defaultCas = getCACertificates('default');
 
 beforeAll(async () => {
   [pki, issuer, hsmToken] = await Promise.all([TestPki.create(), makeIssuer(), makeTestToken()]);
   token = issuer.token;
   // Equivalent to NODE_EXTRA_CA_CERTS in a user's program.
-  setDefaultCACertificates([...authorities, pki.organization.certificatePem]);
+  setDefaultCACertificates([...defaultCas, pki.organization.certificatePem]);
 });
 afterAll(() => {
-  setDefaultCACertificates(authorities);
+  setDefaultCACertificates(defaultCas);
   pki.remove();
   rmSync(hsmToken.directory, { recursive: true, force: true });
 });
 
 describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s', (hardfork) => {
   let chain: TestChain;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let address: Address;
   let users: TestUsers;
   let alice: TestUser;
@@ -82,15 +82,15 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
       signer: tokenSigner(hsmToken),
     });
-    door = await startDoor(config, log);
+    gateway = await startGateway(config, log);
     address = getAddress(hsmToken.record.keys[0]!.address) as Address;
-    url = `https://localhost:${door.ports.door}/`;
-    users = await TestUsers.begin(door.ports.door, pki, token, readFileSync(hsmToken.pinFile, 'utf8').trim());
+    url = `https://localhost:${gateway.ports.door}/`;
+    users = await TestUsers.bootstrap(gateway.ports.door, pki, token, readFileSync(hsmToken.pinFile, 'utf8').trim());
     const scope = 'rpc://eth_* rpc://net_* rpc://web3_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4';
     alice = await users.enrol('alice', scope);
   });
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await chain?.stop();
   });
 

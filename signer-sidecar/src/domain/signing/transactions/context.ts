@@ -1,11 +1,11 @@
 /** The dependencies of the signer's actions, and their authorization: first policies, then credential access. */
 
-import type { DoorConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import type { Store } from '../../../adapters/store/store.ts';
-import type { PayloadKeeper } from '../../../adapters/tessera/client.ts';
+import type { PayloadStore } from '../../../adapters/tessera/client.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { Intent, SignaturePurpose } from '../../../base/intent.ts';
@@ -23,7 +23,7 @@ import type { MinedNonces } from './unmined.ts';
 export interface SignerContext {
   /** Name of the node. */
   readonly node: string;
-  readonly chainConfig: DoorConfig['chain'];
+  readonly chainConfig: GatewayConfig['chain'];
   readonly hsm: HsmClient;
   readonly store: Store;
   readonly chain: ChainClient;
@@ -36,7 +36,7 @@ export interface SignerContext {
   readonly sender: Sender;
   readonly refusals: RefusalLog;
   /** Stores private payloads. Absent if the organization has no Tessera. */
-  readonly privates: PayloadKeeper | undefined;
+  readonly privates: PayloadStore | undefined;
   /** Access to the organization's private state, if it has any. */
   readonly state?: PrivateState | undefined;
   /** Checked in this order. Policies, if any, come first. */

@@ -12,8 +12,8 @@ import {
 import type { Account } from '../../accounts/accounts.ts';
 import { chainNonce, type StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from './context.ts';
-import { fateOf } from './fate.ts';
-import { giveBack } from './give-back.ts';
+import { awaitNonceOutcome } from './fate.ts';
+import { releaseNonce } from './give-back.ts';
 import { gasPriceNotZero } from './prepare.ts';
 
 const MAX_TRIES = 3;
@@ -22,7 +22,7 @@ const MAX_TRIES = 3;
  * Tessera errors as geth passes them on: 410 if a recipient does not respond, 404 if no known peer has its key (which
  * also follows a 410), and 500 if the recipient refused the payload.
  */
-const RECIPIENT_AWAY =
+const RECIPIENT_UNAVAILABLE =
   /\b410 status|Recipient not found for key|Unable to push payload to recipient|Connection error while communicating with/i;
 
 /**
@@ -55,7 +55,7 @@ export async function deliver(
       if (!(await isGivenUp(context, account, stored, outcome.message))) return 'done';
       if (outcome.message === 'Gas price not 0') throw gasPriceNotZero();
       if (ENHANCEMENTS_DISABLED.test(outcome.message)) throw privacyEnhancementsDisabled(outcome.message);
-      if (stored.privateSend !== undefined && RECIPIENT_AWAY.test(outcome.message)) {
+      if (stored.privateSend !== undefined && RECIPIENT_UNAVAILABLE.test(outcome.message)) {
         throw recipientUnavailable(outcome.message);
       }
       throw transactionRejected(outcome.message, 'The node rejected the transaction. Its nonce was released.');
@@ -73,7 +73,7 @@ async function isReplaced(
   { id, nonce, hash }: StoredTransaction,
   reason: string,
 ): Promise<boolean> {
-  const fate = await fateOf(chain, address, { nonce, hash });
+  const fate = await awaitNonceOutcome(chain, address, { nonce, hash });
   if (fate === 'mined') return false;
   const fields = { account: address, nonce, hash, reason };
   if (fate === 'open') {
@@ -114,7 +114,7 @@ async function isGivenUp(
 ): Promise<boolean> {
   try {
     const floor = await chainNonce(chain, account.address);
-    if (await giveBack(store, account, stored, floor, reason, true)) return true;
+    if (await releaseNonce(store, account, stored, floor, reason, true)) return true;
     const [row] = await store.query<{ status: string }>('SELECT status FROM transactions WHERE id = $1', [stored.id]);
     if (row?.status === 'failed' || row?.status === 'replaced') return true;
   } catch (error) {

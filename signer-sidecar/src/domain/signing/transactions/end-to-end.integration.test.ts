@@ -20,7 +20,7 @@ import {
 } from '../../../../test/gateway/door-fixture.ts';
 import { TestUsers } from '../../../../test/gateway/users-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../../test/token/softhsm-fixture.ts';
-import { type RunningDoor, startDoor } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/door.ts';
 
 /** Stores 42 at slot 0 when created; returns slot 0; a call with any data reverts. */
 const CONTRACT = '0x602a6000556014601160003960146000f336600f5760005460005260206000f35b600080fd';
@@ -47,36 +47,43 @@ afterAll(() => {
 });
 
 /** Starts a gateway and opens a session for each user. */
-async function open(chain: TestChain): Promise<{ door: RunningDoor; address: string; sessions: Map<string, string> }> {
+async function open(
+  chain: TestChain,
+): Promise<{ door: RunningGateway; address: string; sessions: Map<string, string> }> {
   const key = hsmToken.record.keys[0]!;
   const config = testConfig(pki, {
     issuers: issuer.config,
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
     signer: tokenSigner(hsmToken),
   });
-  const door = await startDoor(config, log);
-  const users = await TestUsers.begin(door.ports.door, pki, token, readFileSync(hsmToken.pinFile, 'utf8').trim());
+  const gateway = await startGateway(config, log);
+  const users = await TestUsers.bootstrap(
+    gateway.ports.door,
+    pki,
+    token,
+    readFileSync(hsmToken.pinFile, 'utf8').trim(),
+  );
   const sessions = new Map<string, string>();
   for (const name of ['alice', 'bob', 'carol']) sessions.set(name, (await users.enrol(name)).session);
-  return { door, address: key.address, sessions };
+  return { door: gateway, address: key.address, sessions };
 }
 
 describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s', (hardfork) => {
   let chain: TestChain;
-  let door: RunningDoor;
+  let gateway: RunningGateway;
   let address: string;
   let sessions: Map<string, string>;
   beforeAll(async () => {
     chain = await TestChain.start(hardfork);
-    ({ door, address, sessions } = await open(chain));
+    ({ door: gateway, address, sessions } = await open(chain));
   });
   afterAll(async () => {
-    await door?.stop();
+    await gateway?.stop();
     await chain?.stop();
   });
 
   const connect = async (subject: string, scope = 'rpc://eth_* rpc://net_*') =>
-    provider(door.ports.door, pki, await token(subject, scope), sessions.get(subject));
+    provider(gateway.ports.door, pki, await token(subject, scope), sessions.get(subject));
   const opened = (subject = 'alice') => ({ 'quorum-session': sessions.get(subject)! });
 
   test('three users of one account send concurrently with ethers and get consecutive nonces', async () => {
@@ -124,7 +131,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     for (const data of [TOO_LATE, panic, '0xdeadbeef01']) {
       for (const method of ['eth_sendTransaction', 'eth_estimateGas', 'eth_call']) {
         const options = { token: bearer, headers: opened() };
-        const { body } = await post(door.ports.door, pki, rpc(method, [{ from: address, to, data }]), options);
+        const { body } = await post(gateway.ports.door, pki, rpc(method, [{ from: address, to, data }]), options);
         expect(body.error, method).toMatchObject({ code: 3, message: expect.stringMatching(/revert/i), data });
       }
     }
@@ -186,7 +193,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     const user = await connect('alice');
     const before = await user.getTransactionCount(address, 'pending');
     const bearer = await token('alice', 'rpc://eth_*');
-    const { body } = await post(door.ports.door, pki, rpc('eth_sendTransaction', [{ from: address, ...fields }]), {
+    const { body } = await post(gateway.ports.door, pki, rpc('eth_sendTransaction', [{ from: address, ...fields }]), {
       token: bearer,
       headers: opened(),
     });
@@ -207,7 +214,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
   test('requests with the same Idempotency-Key create one transaction', async () => {
     const bearer = await token('alice', 'rpc://eth_*');
     const send = (fields: object) =>
-      post(door.ports.door, pki, rpc('eth_sendTransaction', [{ from: address, to: receiver, ...fields }]), {
+      post(gateway.ports.door, pki, rpc('eth_sendTransaction', [{ from: address, to: receiver, ...fields }]), {
         token: bearer,
         headers: { ...opened(), 'idempotency-key': `order-1-${hardfork}` },
       });
@@ -229,7 +236,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
       rpc('eth_blockNumber', [], 6),
       {},
     ];
-    const { status, body } = await post(door.ports.door, pki, calls, { token: bearer, headers: opened() });
+    const { status, body } = await post(gateway.ports.door, pki, calls, { token: bearer, headers: opened() });
     expect(status).toBe(200);
     expect(body.map(({ id }: { id: unknown }) => id)).toEqual(['a', 2, 3, 4, 5, 6, null]);
     expect(body[0].result).toBe(`0x${CHAIN_ID.toString(16)}`);
@@ -246,7 +253,7 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
 
   test('a WebSocket serves calls and subscriptions, enforces scopes and closes when the token expires', async () => {
     const options = { ca: pki.organization.certificatePem };
-    const url = `wss://localhost:${door.ports.door}/`;
+    const url = `wss://localhost:${gateway.ports.door}/`;
     const connected = async (claims: Record<string, unknown> = {}) => {
       const bearer = await token('alice', 'rpc://eth_*', claims);
       const socket = new WebSocket(url, { ...options, headers: { authorization: `Bearer ${bearer}`, ...opened() } });

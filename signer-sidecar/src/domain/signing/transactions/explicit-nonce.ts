@@ -15,8 +15,8 @@ import { payloadOf } from './request.ts';
 
 /** Clients such as `forge script` send consecutive nonces concurrently, and geth queues those that arrive early. */
 const MAX_GAP = 64;
-const GAP_PATIENCE_MS = 2_000;
-const GAP_LOOK_MS = 25;
+const GAP_TIMEOUT_MS = 2_000;
+const GAP_POLL_MS = 25;
 
 interface PendingRow {
   raw: string;
@@ -45,7 +45,7 @@ export async function withExplicitNonce<Sent>(
     // The estimate of a repeated request can fail, because it runs on top of the first transaction.
     if (!tooLow && !(error instanceof UpstreamRpcError)) throw error;
     // The original error is also valid, so keep it if the database or the node is unavailable.
-    const answer = await poolAnswer(context, request, nonce, identity, tooLow).catch(() => undefined);
+    const answer = await poolError(context, request, nonce, identity, tooLow).catch(() => undefined);
     throw answer ?? error;
   }
 }
@@ -57,20 +57,20 @@ function isRejected(error: unknown, message: string): boolean {
 /** Waits for as long as the account's next nonce keeps rising. */
 async function gapCloses({ store }: SignerContext, address: string, nonce: number): Promise<boolean> {
   let last = -1;
-  for (let deadline = Number.POSITIVE_INFINITY; performance.now() < deadline; await sleep(GAP_LOOK_MS)) {
+  for (let deadline = Number.POSITIVE_INFINITY; performance.now() < deadline; await sleep(GAP_POLL_MS)) {
     const [row] = await store
       .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
       .catch(() => []);
     const next = Number(row?.next);
     if (next >= nonce) return true;
     if (row === undefined || nonce - next > MAX_GAP) return false;
-    if (next > last) [last, deadline] = [next, performance.now() + GAP_PATIENCE_MS];
+    if (next > last) [last, deadline] = [next, performance.now() + GAP_TIMEOUT_MS];
   }
   return false;
 }
 
 /** @returns the error that geth's pool would give, or undefined if no transaction with this nonce is pending */
-async function poolAnswer(
+async function poolError(
   context: SignerContext,
   request: TransactionRequest,
   nonce: number,

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 
-export type Fate =
+export type NonceOutcome =
   | 'mined'
   /** Another transaction with its nonce is mined, so this one never will be. */
   | 'replaced'
@@ -16,34 +16,34 @@ export type Fate =
  * A few blocks' time. The queried node may lag the one that refused the transaction, or the nonce may be taken only in
  * a pool.
  */
-const PATIENCE_MS = 10_000;
-const LOOK_MS = 250;
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 250;
 
 /**
  * Polls until the outcome is known or the wait times out. `replaced` requires two consecutive observations. Never
  * rejects.
  */
-export async function fateOf(
+export async function awaitNonceOutcome(
   chain: ChainClient,
   address: string,
   transaction: { nonce: number; hash: string },
-): Promise<Fate> {
-  const deadline = performance.now() + PATIENCE_MS;
-  for (let last: Fate = 'open'; ; ) {
+): Promise<NonceOutcome> {
+  const deadline = performance.now() + TIMEOUT_MS;
+  for (let last: NonceOutcome = 'open'; ; ) {
     // Use one node per poll, because a lagging node would lack a block that another has.
-    const fate = await look(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
+    const fate = await observe(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
     if (fate === 'mined' || (fate === 'replaced' && last === 'replaced')) return fate;
     if (performance.now() > deadline) return 'open';
     last = fate;
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
 }
 
-async function look(
+async function observe(
   chain: ChainClient,
   address: string,
   { nonce, hash }: { nonce: number; hash: string },
-): Promise<Fate> {
+): Promise<NonceOutcome> {
   const count = (await chain.call('eth_getTransactionCount', [address, 'latest'])) as string;
   if (Number(BigInt(count)) <= nonce) return 'open';
   const found = (await chain.call('eth_getTransactionByHash', [hash])) as { blockNumber: string | null } | null;

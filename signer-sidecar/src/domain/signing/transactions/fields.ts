@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { dataAndInputDiffer } from '../../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../../base/errors.ts';
-import { faultText } from '../../../base/faults.ts';
+import { describeIssue } from '../../../base/faults.ts';
 import {
   clientPrivateFields,
   MAX_PRIVATE_DATA_BYTES,
@@ -186,5 +186,5 @@ function invalidField(error: z.ZodError): ReturnType<typeof invalidParams> {
     });
   }
   const field = issue.path.join('.');
-  return invalidParams(`${field || 'params[0]'}: ${faultText(issue)}`, { field, action: 'Correct this field.' });
+  return invalidParams(`${field || 'params[0]'}: ${describeIssue(issue)}`, { field, action: 'Correct this field.' });
 }

@@ -35,7 +35,7 @@ export interface FillerTools {
  * @param isAlone act only if the request was the sole sender, since a node may have accepted another sender's copy
  * @returns false if this call did not close the transaction
  */
-export async function giveBack(
+export async function releaseNonce(
   store: Store,
   account: Account,
   refused: { id: string; nonce: number },

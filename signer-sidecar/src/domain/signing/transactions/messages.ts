@@ -3,7 +3,7 @@
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { z } from 'zod';
 import { invalidParams, RpcError } from '../../../base/errors.ts';
-import { faultText } from '../../../base/faults.ts';
+import { describeIssue } from '../../../base/faults.ts';
 import { checkJson } from '../../../base/json-text.ts';
 import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from './eip712.ts';
 
@@ -62,7 +62,7 @@ export function parseTypedData(params: unknown, chainId: number): { address: str
   const shape = typedDataShape.safeParse(fromJson(params[1]));
   if (!shape.success) {
     const issue = shape.error.issues[0]!;
-    throw wrongTypedData(`${issue.path.join('.').slice(0, 80) || 'the typed data'}: ${faultText(issue)}`);
+    throw wrongTypedData(`${issue.path.join('.').slice(0, 80) || 'the typed data'}: ${describeIssue(issue)}`);
   }
   const { types, primaryType, domain, message } = shape.data;
   checkChain(domain.chainId, chainId);

@@ -1,20 +1,20 @@
 /** Makes eth_estimateGas allow for the sender's unmined transactions (see unmined.ts). Most client libraries estimate before they send. */
 import { toQuantity } from 'ethers';
-import { simulatedBy } from '../../../adapters/geth/call-params.ts';
+import { simulatedTransaction } from '../../../adapters/geth/call-params.ts';
 import { isMissingOpcode } from '../../../adapters/geth/evm-version.ts';
-import type { CallPasser, ChainClient } from '../../../adapters/geth/upstream.ts';
+import type { CallForwarder, ChainClient } from '../../../adapters/geth/upstream.ts';
 import { codes } from '../../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../../base/jsonrpc.ts';
 import { ChainFactsCache } from './chain-facts.ts';
 import { awaitMined, type Backlog, minedNonce, withHeadroom } from './unmined.ts';
 
-export class PendingEstimates implements CallPasser {
-  readonly #passer: CallPasser;
+export class PendingEstimates implements CallForwarder {
+  readonly #forwarder: CallForwarder;
   readonly #chain: ChainClient;
   readonly #facts: ChainFactsCache;
 
-  constructor(passer: CallPasser, chain: ChainClient) {
-    this.#passer = passer;
+  constructor(forwarder: CallForwarder, chain: ChainClient) {
+    this.#forwarder = forwarder;
     this.#chain = chain;
     this.#facts = new ChainFactsCache(chain);
   }
@@ -22,7 +22,7 @@ export class PendingEstimates implements CallPasser {
   async pass(call: RpcCall): Promise<string> {
     const sender = senderOf(call);
     const backlog = sender === undefined ? undefined : await this.#backlogOf(sender);
-    const text = await this.#passer.pass(call);
+    const text = await this.#forwarder.pass(call);
     if (backlog === undefined) return text;
     return JSON.stringify(await this.#correct(call, JSON.parse(text) as RpcResponse, backlog));
   }
@@ -33,7 +33,7 @@ export class PendingEstimates implements CallPasser {
     await Promise.all(
       [...new Set(senders)].map(async (sender) => sender && backlogs.set(sender, await this.#backlogOf(sender))),
     );
-    const responses = await this.#passer.passBatch(calls);
+    const responses = await this.#forwarder.passBatch(calls);
     // One at a time, so that a batch polls the node no more often than a single call.
     for (const [at, call] of calls.entries()) {
       const backlog = backlogs.get(senders[at]);
@@ -56,20 +56,20 @@ export class PendingEstimates implements CallPasser {
     let response = first;
     if ('error' in first && first.error.code !== codes.invalidParams && !isMissingOpcode(first.error.message)) {
       if (!(await awaitMined(this.#chain, backlog))) return first;
-      response = (await this.#passer.passBatch([{ ...call, params: [simulatedBy(call), 'latest'] }]))[0]!;
+      response = (await this.#forwarder.passBatch([{ ...call, params: [simulatedTransaction(call), 'latest'] }]))[0]!;
     }
     if ('error' in response) return response;
     const facts = await this.#facts.get();
     const isFree = facts.gasPrice === 0n;
     // Where gas has a price, wallets send their whole balance minus exactly this estimate.
-    if (!isFree && (simulatedBy(call)?.data ?? '0x') === '0x') return response;
+    if (!isFree && (simulatedTransaction(call)?.data ?? '0x') === '0x') return response;
     return { ...response, result: toQuantity(withHeadroom(BigInt(response.result as string), isFree, facts)) };
   }
 }
 
 /** The sender of an estimate on the pending state, which is the default. */
 function senderOf(call: RpcCall): string | undefined {
-  const from = call.method === 'eth_estimateGas' ? simulatedBy(call)?.from : undefined;
+  const from = call.method === 'eth_estimateGas' ? simulatedTransaction(call)?.from : undefined;
   if (typeof from !== 'string' || !/^0x[0-9a-f]{40}$/i.test(from)) return undefined;
   return ((call.params as unknown[])[1] ?? 'pending') === 'pending' ? from.toLowerCase() : undefined;
 }

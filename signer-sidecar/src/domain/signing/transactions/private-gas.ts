@@ -3,10 +3,10 @@
  * node.
  */
 import { toQuantity, ZeroAddress } from 'ethers';
-import { simulatedBy } from '../../../adapters/geth/call-params.ts';
+import { simulatedTransaction } from '../../../adapters/geth/call-params.ts';
 import { evmVersionOf, missingOpcodeIn, withEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
-import type { PayloadKeeper } from '../../../adapters/tessera/client.ts';
+import type { PayloadStore } from '../../../adapters/tessera/client.ts';
 import { codes, privateNotAvailable } from '../../../base/errors.ts';
 import type { RpcCall } from '../../../base/jsonrpc.ts';
 import { intrinsicGas } from '../../accounts/encode.ts';
@@ -24,16 +24,16 @@ export const COSTLIEST_DIGEST = `0x${'ff'.repeat(64)}`;
 
 /** Whether a call is eth_estimateGas for a private transaction, which the gateway handles itself. */
 export function isPrivateEstimate(call: RpcCall): boolean {
-  return call.method === 'eth_estimateGas' && Array.isArray(simulatedBy(call)?.privateFor);
+  return call.method === 'eth_estimateGas' && Array.isArray(simulatedTransaction(call)?.privateFor);
 }
 
 /** Serves private estimates with the gas that eth_sendTransaction would choose. */
 export class PrivateEstimates {
   readonly #chain: ChainClient;
   readonly #facts: ChainFactsCache;
-  readonly #privates: Pick<PayloadKeeper, 'available'>;
+  readonly #privates: Pick<PayloadStore, 'available'>;
 
-  constructor(chain: ChainClient, privates: Pick<PayloadKeeper, 'available'>) {
+  constructor(chain: ChainClient, privates: Pick<PayloadStore, 'available'>) {
     this.#chain = chain;
     this.#facts = new ChainFactsCache(chain);
     this.#privates = privates;
@@ -43,9 +43,9 @@ export class PrivateEstimates {
    * @returns a hex quantity
    * @throws RpcError for fields that eth_sendTransaction would refuse
    */
-  async answer(call: RpcCall): Promise<string> {
+  async estimate(call: RpcCall): Promise<string> {
     // An estimate needs no sender, and the chain id is checked when the transaction is signed.
-    const { chainId, from, ...fields } = simulatedBy(call)!;
+    const { chainId, from, ...fields } = simulatedTransaction(call)!;
     const request = parseTransaction([{ ...fields, from: from ?? ZeroAddress }], 0);
     if (!this.#privates.available()) throw privateNotAvailable();
     return toQuantity(await privateGas(request, await this.#facts.get(), this.#chain));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
 import {
   storePrivateOutcomes,
-  tesseraOfOwn,
+  tesseraOfUserTransaction,
   type UncheckedTransaction,
   uncheckedAmong,
   uncheckedPrivate,
@@ -97,7 +97,8 @@ export async function receiptFor(store: Queries, state: PrivateState, params: un
   const given = Array.isArray(params) ? params : [];
   let tessera: string | undefined;
   try {
-    if (/^0x[0-9a-f]{64}$/i.test(String(given[0]))) tessera = await tesseraOfOwn(store, String(given[0]), user);
+    if (/^0x[0-9a-f]{64}$/i.test(String(given[0])))
+      tessera = await tesseraOfUserTransaction(store, String(given[0]), user);
   } catch (error) {
     // A public receipt does not need the database.
     const transaction = (await state.call('eth_getTransactionByHash', given)) as { v: string } | null;

@@ -16,7 +16,7 @@ import {
   until,
 } from '../../../../test/gateway/door-fixture.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
-import { type RunningDoor, startDoor } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/door.ts';
 
 const COUNT = 150;
 const log = pino({ level: 'silent' });
@@ -24,8 +24,8 @@ const hsm = new MemoryHsm(71_000);
 let pki: TestPki;
 let chain: TestChain;
 let store: EmbeddedStore;
-let node: RunningDoor;
-let signing: RunningDoor;
+let node: RunningGateway;
+let signing: RunningGateway;
 let token: string;
 
 beforeAll(async () => {
@@ -36,16 +36,16 @@ beforeAll(async () => {
   await store.whenReady();
   const common = { issuers: issuer.config };
   const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws') };
-  node = await startDoor(testConfig(pki, { ...common, upstream }), log);
-  const doorsFile = pki.file('doors.json');
+  node = await startGateway(testConfig(pki, { ...common, upstream }), log);
+  const gatewaysFile = pki.file('doors.json');
   writeFileSync(
-    doorsFile,
+    gatewaysFile,
     JSON.stringify({ doors: [{ name: 'member', url: `https://localhost:${node.ports.door}` }] }),
   );
   const signer = testSigner(hsm.account);
   const repair = { intervalMs: 200, graceSeconds: 0.5, resendSeconds: 1, giveUpSeconds: 60 };
-  const config = testConfig(pki, { ...common, upstream: null, doorsFile, signer });
-  signing = await startDoor(config, log, { hsm, store, repair, lookMs: 200 });
+  const config = testConfig(pki, { ...common, upstream: null, doorsFile: gatewaysFile, signer });
+  signing = await startGateway(config, log, { hsm, store, repair, pollMs: 200 });
 });
 afterAll(async () => {
   await signing?.stop();

@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain, until } from '../../../../test/gateway/door-fixture.ts';
-import { type ChainClient, Upstream, type UpstreamAnswer } from '../../../adapters/geth/upstream.ts';
+import { type ChainClient, Upstream, type UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { Identity } from '../../../base/identity.ts';
@@ -21,7 +21,7 @@ const chainConfig = { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' };
 class FaultyChain implements ChainClient {
   readonly #upstream: Upstream;
   /** Returns a response in place of the node's, or undefined to let the transaction through. */
-  fault: (raw: string) => UpstreamAnswer | undefined = () => undefined;
+  fault: (raw: string) => UpstreamResponse | undefined = () => undefined;
   sent: string[] = [];
   /** Size of the largest batch of raw transactions, in characters. */
   largest = 0;
@@ -34,10 +34,10 @@ class FaultyChain implements ChainClient {
     return this.#upstream.call(method, params);
   }
 
-  async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamAnswer[]> {
+  async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     if (calls[0]?.method !== 'eth_sendRawTransaction') return this.#upstream.batch(calls);
     this.largest = Math.max(this.largest, JSON.stringify(calls).length);
-    const answers: UpstreamAnswer[] = [];
+    const answers: UpstreamResponse[] = [];
     for (const call of calls) {
       const fault = this.fault(call.params[0] as string);
       if (fault === undefined) this.sent.push(call.params[0] as string);
@@ -81,15 +81,15 @@ afterAll(async () => {
 });
 
 /** Totals of the signer's reports. `gap` is from the last pass. */
-const noticed = { dropped: 0, foreign: 0, gap: 0 };
-const seen = {
+const reported = { dropped: 0, foreign: 0, gap: 0 };
+const callbacks = {
   onReport: (_: unknown, report: RepairReport) => {
-    noticed.dropped += report.dropped;
-    noticed.foreign += report.foreign;
-    noticed.gap = report.nonceGap;
+    reported.dropped += report.dropped;
+    reported.foreign += report.foreign;
+    reported.gap = report.nonceGap;
   },
   onForeign: (_: string, count: number) => {
-    noticed.foreign += count;
+    reported.foreign += count;
   },
 };
 
@@ -106,7 +106,7 @@ const start = (changes: Partial<SignerParts> = {}) => {
     chain,
     log,
     repair,
-    ...seen,
+    ...callbacks,
     ...changes,
   });
   started.start();
@@ -115,7 +115,7 @@ const start = (changes: Partial<SignerParts> = {}) => {
 
 beforeEach(async () => {
   await signer?.stop();
-  Object.assign(noticed, { dropped: 0, foreign: 0, gap: 0 });
+  Object.assign(reported, { dropped: 0, foreign: 0, gap: 0 });
   seed += 1;
   hsm = new MemoryHsm(seed);
   chain = new FaultyChain(upstream);
@@ -158,7 +158,7 @@ test('resends the same bytes when the pool silently drops a transaction', async 
   chain.fault = () => undefined;
   await mined(hash);
   expect(new Set(chain.sent)).toEqual(new Set([first]));
-  await until(() => noticed.dropped > 0);
+  await until(() => reported.dropped > 0);
 });
 
 test('abandons a dropped transaction that lacks funds, so that later ones are mined', async () => {
@@ -204,7 +204,7 @@ test('uses the next nonce when another sender took the allocated one', async () 
   const ours = await send();
   expect(Number((await mined(ours)).nonce)).toBe(2);
   await mined(await send());
-  await until(() => noticed.foreign > 0);
+  await until(() => reported.foreign > 0);
 });
 
 test('detects a replaced transaction on a signer with two accounts', async () => {
@@ -223,7 +223,7 @@ test('detects a replaced transaction on a signer with two accounts', async () =>
   await evm.rpc('eth_sendRawTransaction', [raw]);
   await mined(hash);
   await until(async () => (await statusOf(ours)) === 'replaced');
-  await until(() => noticed.foreign === 1);
+  await until(() => reported.foreign === 1);
 });
 
 test('reports an error when another sender takes every nonce first', async () => {
@@ -266,10 +266,10 @@ test('resends transactions below a gap and reports the gap while the HSM cannot 
   };
   chain.fault = () => undefined;
   await mined(below!);
-  await until(() => noticed.gap === 2);
+  await until(() => reported.gap === 2);
   hsm.before = undefined;
   await mined(behind!);
-  await until(() => noticed.gap === 0);
+  await until(() => reported.gap === 0);
 });
 
 test("resends large transactions in batches within the node's size limit", async () => {
@@ -287,8 +287,8 @@ test("resends large transactions in batches within the node's size limit", async
 test('warns after five consecutive failed passes, and not earlier', async () => {
   await signer.stop();
   const lines: { level: number; msg: string; times?: number }[] = [];
-  const told = pino({ level: 'warn' }, { write: (line: string) => void lines.push(JSON.parse(line)) });
-  signer = start({ log: told });
+  const capturingLog = pino({ level: 'warn' }, { write: (line: string) => void lines.push(JSON.parse(line)) });
+  signer = start({ log: capturingLog });
   await until(() => signer.status().databaseReady);
   await mined(await send());
   const call = vi.spyOn(chain, 'call').mockRejectedValue(new Error('no answer'));
@@ -323,8 +323,8 @@ test('returns a retryable error and stores nothing when the HSM fails', async ()
 });
 
 test('refuses to sign when the HSM key does not match the account', async () => {
-  const stranger = new MemoryHsm(999_999);
-  hsm.keys = () => stranger.keys();
+  const otherHsm = new MemoryHsm(999_999);
+  hsm.keys = () => otherHsm.keys();
   await expect(send()).rejects.toMatchObject({ data: { hsmCode: 'KEY_MISMATCH', retryable: false } });
 });
 

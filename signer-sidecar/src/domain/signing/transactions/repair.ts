@@ -17,17 +17,17 @@ import {
 } from '../../../adapters/store/transactions.ts';
 import type { Account, Accounts } from '../../accounts/accounts.ts';
 import { chainNonce } from '../nonces/nonces.ts';
-import { type FillerTools, fillGaps, giveBack } from './give-back.ts';
+import { type FillerTools, fillGaps, releaseNonce } from './give-back.ts';
 import type { OutcomeSweep } from './private-outcomes.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
 import { reopenLost } from './set-back.ts';
 
-const LOOK_AT = 1_000;
+const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;
 const FORGET_KEYS_MS = 3_600_000;
 /** A single failure may be transient. Warn after this many in a row, and then about once a minute. */
-const TELL_AT = 5;
-const TELL_EVERY = 30;
+const WARN_AT = 5;
+const WARN_EVERY = 30;
 const PRIVATE_GRACE = 5;
 
 export interface RepairOptions {
@@ -142,9 +142,9 @@ export class Repair {
         let report: RepairReport;
         // One pass per interval would settle at most 500 transactions a second, fewer than a chain mines.
         do {
-          report = await this.look(account);
+          report = await this.repairAccount(account);
           this.#onReport(account, report);
-        } while (report.mined === LOOK_AT && !this.#stopped);
+        } while (report.mined === PASS_SIZE && !this.#stopped);
       });
       await this.#attempt(account, 'checking private outcomes', async () => this.#outcomes?.turn(account.address));
     }
@@ -160,7 +160,7 @@ export class Repair {
     } catch (error) {
       const times = (this.#failures.get(key) ?? 0) + 1;
       this.#failures.set(key, times);
-      const level = times % TELL_EVERY === TELL_AT ? 'warn' : 'debug';
+      const level = times % WARN_EVERY === WARN_AT ? 'warn' : 'debug';
       this.#log[level]({ err: error, account: account.address, times }, `${what} failed`);
       return undefined;
     }
@@ -170,8 +170,8 @@ export class Repair {
    * Runs one pass over an account. Each step runs even if an earlier one failed: filling a gap needs the HSM, but
    * resending does not.
    */
-  async look(account: Account): Promise<RepairReport> {
-    const { next, open } = await openTransactions(this.#tools.store, account.address, LOOK_AT);
+  async repairAccount(account: Account): Promise<RepairReport> {
+    const { next, open } = await openTransactions(this.#tools.store, account.address, PASS_SIZE);
     if (next === undefined) {
       return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0, foreign: 0 };
     }
@@ -183,7 +183,9 @@ export class Repair {
     const used = open.filter(({ nonce }) => nonce < latest);
     const waiting = open.filter(({ nonce }) => nonce >= latest);
     const mined = await this.#attempt(account, 'fetching receipts', () => this.#settle(chain, account, used));
-    await this.#attempt(account, 'rechecking abandoned transactions', () => this.#failed(chain, account, latest));
+    await this.#attempt(account, 'rechecking abandoned transactions', () =>
+      this.#recheckAbandoned(chain, account, latest),
+    );
     const sent = await this.#attempt(account, 'resending transactions', () => this.#resend(account, waiting));
     const filled = await this.#attempt(account, 'filling nonce gaps', () =>
       this.#fill(chain, account, waiting, latest, next),
@@ -220,7 +222,7 @@ export class Repair {
    * Rechecks abandoned transactions, which a stalled or restarted node may have had mined. @returns the nonces of those
    * mined
    */
-  async #failed(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
+  async #recheckAbandoned(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
     const failed = await failedBelow(this.#tools.store, account.address, latest);
     const receipts = await receiptsOf(chain, failed);
     await markMined(
@@ -238,7 +240,7 @@ export class Repair {
   async #replaced(chain: ChainClient, account: Account, transaction: OpenTransaction): Promise<void> {
     const { id, nonce, hash, purpose } = transaction;
     await endTransaction(this.#tools.store, id, 'replaced', 'another transaction with this nonce is in a block');
-    if ((await this.#failed(chain, account, nonce + 1)).has(nonce)) return;
+    if ((await this.#recheckAbandoned(chain, account, nonce + 1)).has(nonce)) return;
     this.#foreign += 1;
     const fields = { account: account.address, nonce, hash, purpose };
     this.#log.error(fields, 'another sender is using this account: a different transaction has this nonce');
@@ -251,7 +253,7 @@ export class Repair {
     latest: number,
     next: number,
   ): Promise<number> {
-    if (waiting.length >= Math.min(next - latest, LOOK_AT)) return 0;
+    if (waiting.length >= Math.min(next - latest, PASS_SIZE)) return 0;
     const lost = await reopenLost(this.#tools.store, chain, account.address, latest, this.#options.giveUpSeconds);
     if (lost > 0) {
       const text = 'the chain was rolled back; resending transactions from the removed blocks';
@@ -342,7 +344,7 @@ export class Repair {
       await endTransaction(this.#tools.store, id, 'failed', outcome.message);
     } else {
       const floor = await chainNonce(this.#chain, account.address);
-      await giveBack(this.#tools.store, account, { id, nonce }, floor, outcome.message);
+      await releaseNonce(this.#tools.store, account, { id, nonce }, floor, outcome.message);
     }
     this.#log.error(fields, 'abandoned a transaction');
   }

@@ -34,8 +34,8 @@ export function intentOf(method: string, { to, value, data, private: args }: Tra
  * request.
  */
 export function hashOf(request: TransactionRequest): string {
-  const asked = request.private === undefined ? request : { ...request, data: request.data.length };
-  const entries = Object.entries(asked).filter(([, value]) => value !== undefined);
+  const hashed = request.private === undefined ? request : { ...request, data: request.data.length };
+  const entries = Object.entries(hashed).filter(([, value]) => value !== undefined);
   const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
   const text = JSON.stringify(sorted, (_, value) => (typeof value === 'bigint' ? value.toString() : value));
   return digestOf('sha256', text, 'hex');

@@ -134,8 +134,8 @@ test('does not duplicate a request that one node accepts silently and the next r
   const node = (name: string, batch: ChainClient['batch']) =>
     Object.assign(new KnownNode(name, false, own, ''), {
       up: true,
-      ask: (question: (upstream: ChainClient) => unknown) =>
-        question({ call: (method, params) => own.call(method, params), batch }),
+      request: (request: (upstream: ChainClient) => unknown) =>
+        request({ call: (method, params) => own.call(method, params), batch }),
     });
   let kept = '';
   vi.spyOn(nodes, 'all').mockReturnValue([
@@ -269,14 +269,14 @@ test('signs again after another gateway sees that a foreign transaction took the
 });
 
 test('names the first transaction when a private request is repeated while Tessera is down', async () => {
-  let away = false;
-  const manager = { digest: `0x${'ab'.repeat(64)}`, manager: 'alpha-tessera' };
+  let tesseraDown = false;
+  const storedPayload = { digest: `0x${'ab'.repeat(64)}`, manager: 'alpha-tessera' };
   const signer = await start('n1', {
     privates: {
       available: () => true,
-      store: async () => manager,
+      store: async () => storedPayload,
       holds: async () => {
-        if (away) throw privacyUnavailable(new Error('away'));
+        if (tesseraDown) throw privacyUnavailable(new Error('away'));
         return true;
       },
       send: async () => ({ result: '0x' }),
@@ -285,7 +285,7 @@ test('names the first transaction when a private request is repeated while Tesse
   const payload = { data: '0x0102', privateFor: [] };
   const hash = await send(signer, payload, 'private-1');
   expect(await send(signer, payload, 'private-1')).toBe(hash);
-  away = true;
+  tesseraDown = true;
   const error = await send(signer, payload, 'private-1').catch((thrown) => thrown);
   expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true, hash });
   expect(error.message).toContain(hash);

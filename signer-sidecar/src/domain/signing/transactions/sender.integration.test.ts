@@ -43,8 +43,8 @@ beforeAll(async () => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   node = new KnownNode('own', true, new Upstream(url), url);
   chain = {
-    call: (method, params) => node.ask((upstream) => upstream.call(method, params)),
-    batch: (calls) => node.ask((upstream) => upstream.batch(calls)),
+    call: (method, params) => node.request((upstream) => upstream.call(method, params)),
+    batch: (calls) => node.request((upstream) => upstream.batch(calls)),
   };
 });
 afterAll(async () => {
@@ -81,12 +81,12 @@ test('refuses a single oversized transaction without blocking the others', async
 });
 
 test('defers the remaining transactions when the node stops responding', async () => {
-  let asked = 0;
+  let attempts = 0;
   const dying: ChainClient = {
     ...chain,
     batch: async (calls) => {
-      asked += 1;
-      if (asked > 1) throw new Error('gone');
+      attempts += 1;
+      if (attempts > 1) throw new Error('gone');
       return chain.batch(calls);
     },
   };
@@ -95,7 +95,7 @@ test('defers the remaining transactions when the node stops responding', async (
   expect(outcomes.map(({ kind }) => kind)).toEqual(
     all.map((_, index) => (index < first!.length ? 'accepted' : 'later')),
   );
-  expect(asked).toBe(2);
+  expect(attempts).toBe(2);
 });
 
 test('inBatches keeps the order, groups small transactions and isolates an oversized one', () => {
@@ -111,18 +111,18 @@ test.each([
 ])("retries a private transaction when the node's Tessera %s", async (_, failures, kind, tries) => {
   const message =
     'unable to submit request (method:POST,path:/sendsignedtx). Cause: Post "https://tessera:9101/sendsignedtx": EOF';
-  let asked = 0;
-  const send = async () => (++asked <= failures ? { error: { code: -32000, message } } : { result: '0x1' });
+  let attempts = 0;
+  const send = async () => (++attempts <= failures ? { error: { code: -32000, message } } : { result: '0x1' });
   expect(await sendPrivate({ send }, '0x', {} as never, 1)).toMatchObject({ kind });
-  expect(asked).toBe(tries);
+  expect(attempts).toBe(tries);
 });
 
 test('does not retry a private transaction that Tessera refuses', async () => {
-  let asked = 0;
+  let attempts = 0;
   const send = async () => {
-    asked += 1;
+    attempts += 1;
     return { error: { code: -32000, message: '404 status: unknown payload' } };
   };
   expect(await sendPrivate({ send }, '0x', {} as never, 1)).toMatchObject({ kind: 'refused' });
-  expect(asked).toBe(1);
+  expect(attempts).toBe(1);
 });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
-import type { ChainClient, UpstreamAnswer } from '../../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import type { Store } from '../../../adapters/store/store.ts';
 import { markSent } from '../../../adapters/store/transactions.ts';
 import type { RpcError } from '../../../base/errors.ts';
@@ -16,7 +16,7 @@ const MARK_DELAY_MS = 50;
 /** Sends private transactions to a node that uses their Tessera. */
 export interface PrivateSender {
   /** @throws RpcError if no such node is available */
-  send(raw: string, send: PrivateSend): Promise<UpstreamAnswer>;
+  send(raw: string, send: PrivateSend): Promise<UpstreamResponse>;
 }
 
 interface Waiting {
@@ -125,8 +125,8 @@ export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outco
  * GoQuorum's error when it cannot reach Tessera, in which case no pool has the transaction. A restarting Tessera drops
  * kept-alive connections, and another of its pods responds a moment later.
  */
-const HUNG_UP = /unable to submit request/i;
-const MANAGER_TRIES = 3;
+const TESSERA_UNREACHABLE = /unable to submit request/i;
+const TESSERA_TRIES = 3;
 
 /**
  * Sends a private transaction. Never rejects. @param pauseMs delay before a retry if the node could not reach Tessera
@@ -141,7 +141,8 @@ export async function sendPrivate(
     if (privates === undefined) throw new Error('this gateway has no route to Tessera');
     for (let attempt = 1; ; attempt += 1) {
       const outcome = privateOutcomeOf(await privates.send(raw, send));
-      if (outcome.kind !== 'refused' || attempt === MANAGER_TRIES || !HUNG_UP.test(outcome.message)) return outcome;
+      if (outcome.kind !== 'refused' || attempt === TESSERA_TRIES || !TESSERA_UNREACHABLE.test(outcome.message))
+        return outcome;
       await sleep(pauseMs);
     }
   } catch (error) {

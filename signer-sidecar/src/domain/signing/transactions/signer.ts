@@ -1,13 +1,13 @@
 /** A gateway's signer: wires its components, manages their lifecycle and dispatches JSON-RPC methods. */
 
-import type { DoorConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import { type Store, StoreUnavailableError } from '../../../adapters/store/store.ts';
-import type { PayloadKeeper } from '../../../adapters/tessera/client.ts';
+import type { PayloadStore } from '../../../adapters/tessera/client.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '../../../base/errors.ts';
 import type { SignaturePurpose } from '../../../base/intent.ts';
@@ -41,7 +41,7 @@ import { signTransactionOnly } from './sign-transaction.ts';
 import { MinedNonces } from './unmined.ts';
 
 const BIND_RETRY_MS = 2_000;
-const ANCHOR_LOOK_MS = 15_000;
+const ANCHOR_POLL_MS = 15_000;
 
 /** Audit callbacks for metrics. */
 export interface AuditEvents {
@@ -53,7 +53,7 @@ export interface AuditEvents {
 
 export interface SignerParts {
   config: SignerConfig;
-  chainConfig: DoorConfig['chain'];
+  chainConfig: GatewayConfig['chain'];
   /** Name of the node. */
   node: string;
   /** See AuditLogOptions. */
@@ -63,7 +63,7 @@ export interface SignerParts {
   store: Store;
   chain: ChainClient;
   /** Access to Tessera. Without it, private transactions are refused. */
-  privates?: (PayloadKeeper & PrivateSender) | undefined;
+  privates?: (PayloadStore & PrivateSender) | undefined;
   /** Access to the organization's private state, if it has any. */
   state?: PrivateState | undefined;
   log: Logger;
@@ -201,7 +201,7 @@ export class Signer {
     const { account: name, everySeconds } = config.anchor;
     const account = this.accounts.list().find((each) => name === undefined || each.name === name);
     if (account === undefined) return undefined;
-    return new Anchorer(this.context, { account, everySeconds, lookMs: anchorPollMs ?? ANCHOR_LOOK_MS });
+    return new Anchorer(this.context, { account, everySeconds, pollMs: anchorPollMs ?? ANCHOR_POLL_MS });
   }
 
   #checkpointer(): Checkpointer {
@@ -285,9 +285,9 @@ export class Signer {
     const loggedIn = hsm.ready();
     const idle = hsm.idle?.() === true;
     // The keys cannot be read before the first login, so trust the configuration until then.
-    const unseen = idle && keys.size === 0;
+    const keysUnread = idle && keys.size === 0;
     const accounts = this.accounts.list().map(({ name, address, keyId }) => {
-      const known = unseen || keys.get(keyId.toLowerCase()) === address;
+      const known = keysUnread || keys.get(keyId.toLowerCase()) === address;
       return { name, address, keyId, ready: (loggedIn || idle) && known };
     });
     const retired = this.accounts

@@ -10,7 +10,7 @@ import type { ChainFacts } from './chain-facts.ts';
 const PRICED_HEADROOM = 100_000n;
 const MAX_FREE_HEADROOM = 10_000_000n;
 /** A wait ends when none of the sender's transactions has been mined for this long. */
-const PATIENCE_MS = 20_000;
+const STALL_TIMEOUT_MS = 20_000;
 const POLL_MS = 200;
 const NONCE_TTL_MS = 1_000;
 
@@ -66,7 +66,7 @@ export async function awaitMined(chain: ChainClient, backlog: Backlog, stop?: Ab
     const now = await minedNonce(chain, backlog.address);
     if (now >= backlog.next) return true;
     if (now > mined) [mined, since] = [now, performance.now()];
-    if (performance.now() - since > PATIENCE_MS || stop?.aborted) return false;
+    if (performance.now() - since > STALL_TIMEOUT_MS || stop?.aborted) return false;
     await sleep(POLL_MS);
   }
 }

@@ -3,8 +3,8 @@
  * the outcome.
  */
 import { Transaction } from 'ethers';
-import { cameTo, type Log, movedFrom, transferRecipient } from '../../../adapters/geth/erc20.ts';
-import { askInParts } from '../../../adapters/geth/receipts.ts';
+import { amountReceived, hasTransferFrom, type Log, transferRecipient } from '../../../adapters/geth/erc20.ts';
+import { batchWithSplitting } from '../../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { shortTransactions, type TransactionView } from '../../../adapters/store/transaction-views.ts';
 import type { SignerContext } from '../transactions/context.ts';
@@ -58,12 +58,12 @@ export async function transferOutcomes(
 /** Fetches each transfer's logs. An entry is undefined if no node has its receipt now. */
 async function logsOf(chain: ChainClient, transfers: readonly Transfer[]): Promise<(Log[] | undefined)[]> {
   const calls = transfers.map(({ view }) => ({ method: 'eth_getTransactionReceipt', params: [view.hash] }));
-  const answers = await askInParts(chain, calls).catch(() => []);
+  const answers = await batchWithSplitting(chain, calls).catch(() => []);
   return answers.map((answer) => ('error' in answer ? undefined : (answer.result as { logs: Log[] } | null)?.logs));
 }
 
 function outcomeOf({ view, token, recipient }: Transfer, logs: readonly Log[]): TransferOutcome {
-  if (!movedFrom(logs, token, view.from)) return { outcome: 'not_moved' };
+  if (!hasTransferFrom(logs, token, view.from)) return { outcome: 'not_moved' };
   if (recipient === undefined) return { outcome: 'moved' };
-  return { outcome: 'moved', received: cameTo(logs, token, recipient).toString() };
+  return { outcome: 'moved', received: amountReceived(logs, token, recipient).toString() };
 }

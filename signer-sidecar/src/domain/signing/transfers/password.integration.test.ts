@@ -14,7 +14,7 @@ import { transfer, transferBody } from './transfer.ts';
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(9);
 const chain: ChainClient = { call: async () => '0x0', batch: async () => [] };
-const shown: (AccessProof | undefined)[] = [];
+const proofs: (AccessProof | undefined)[] = [];
 let store: EmbeddedStore;
 let signer: Signer;
 
@@ -32,7 +32,7 @@ beforeAll(async () => {
     authorizers: [
       {
         authorize: ({ access }) => {
-          shown.push(access);
+          proofs.push(access);
           throw invalidRequest('stop here');
         },
       },
@@ -59,18 +59,18 @@ const ask = (more: object, access?: AccessProof) =>
 
 test('passes the password in the body, or the session, to the authorizers', async () => {
   await expect(ask({ password: 'correct horse' })).rejects.toThrow('stop here');
-  expect(shown.at(-1)).toEqual({ kind: 'password', password: 'correct horse' });
+  expect(proofs.at(-1)).toEqual({ kind: 'password', password: 'correct horse' });
   const session: AccessProof = { kind: 'session', secret: 'x'.repeat(30) };
   await expect(ask({}, session)).rejects.toThrow('stop here');
-  expect(shown.at(-1)).toEqual(session);
+  expect(proofs.at(-1)).toEqual(session);
 });
 
 test('refuses a password in both header and body, without echoing either', async () => {
-  const before = shown.length;
+  const before = proofs.length;
   const error = await ask({ password: 'correct horse' }, { kind: 'password', password: 'battery staple' }).catch(
     (e) => e,
   );
   expect(error.httpStatus).toBe(400);
   expect(JSON.stringify([error.message, error.data])).not.toMatch(/horse|staple/);
-  expect(shown).toHaveLength(before);
+  expect(proofs).toHaveLength(before);
 });

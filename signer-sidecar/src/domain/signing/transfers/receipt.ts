@@ -15,28 +15,28 @@ export interface Receipt {
   revertReason?: string | undefined;
 }
 
-export type Ending =
+export type WaitOutcome =
   | { kind: 'mined'; receipt: Receipt }
   /** The transaction was abandoned or replaced. */
   | { kind: 'ended'; transaction: TransactionView }
   | { kind: 'pending' };
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** The database is checked only once per this many polls, because abandoned transactions are rare. */
-const LOOKS_A_ROW = 8;
+const POLLS_PER_DATABASE_CHECK = 8;
 
 /** @param deadline in milliseconds of performance.now() */
-export async function waitForEnd(
+export async function waitForOutcome(
   { chain, store }: { chain: ChainClient; store: Store },
   { id, hash }: { id: string; hash: string },
   deadline: number,
   stopWaiting?: AbortSignal,
-): Promise<Ending> {
-  for (let look = 0; ; look += 1) {
+): Promise<WaitOutcome> {
+  for (let poll = 0; ; poll += 1) {
     // An unavailable or hung node must not delay the response beyond the caller's deadline.
     const receipt = await before(deadline, receiptOf(chain, hash)).catch(() => undefined);
     if (receipt !== undefined) return { kind: 'mined', receipt };
-    if (look % LOOKS_A_ROW === LOOKS_A_ROW - 1) {
+    if (poll % POLLS_PER_DATABASE_CHECK === POLLS_PER_DATABASE_CHECK - 1) {
       const found = await before(deadline, transactionById(store, id)).catch(() => undefined);
       const state = found?.transaction.state;
       if (found !== undefined && (state === 'failed' || state === 'replaced')) {
@@ -45,14 +45,14 @@ export async function waitForEnd(
     }
     const left = deadline - performance.now();
     if (left <= 0 || stopWaiting?.aborted) return { kind: 'pending' };
-    await sleep(Math.min(LOOK_MS, left));
+    await sleep(Math.min(POLL_MS, left));
   }
 }
 
 /** @param deadline in milliseconds of performance.now(). `work` always gets at least one poll interval. */
 async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   const given = new AbortController();
-  const ms = Math.max(deadline - performance.now(), LOOK_MS);
+  const ms = Math.max(deadline - performance.now(), POLL_MS);
   const late = sleep(ms, undefined, { signal: given.signal }).then(() =>
     Promise.reject(new Error('the receipt request timed out')),
   );

@@ -1,6 +1,6 @@
 import { AbiCoder, id } from 'ethers';
 import { expect, test } from 'vitest';
-import { cameTo } from '../../../adapters/geth/erc20.ts';
+import { amountReceived } from '../../../adapters/geth/erc20.ts';
 import { decodeRevert, revertOf, revertText } from './revert.ts';
 
 const abi = AbiCoder.defaultAbiCoder();
@@ -65,6 +65,6 @@ test("sums only the token's own Transfer events to the receiver", () => {
     log(token, 'fe', 3),
     log(`0x${'dd'.repeat(20)}`, '11', 500),
   ];
-  expect(cameTo(logs, token, receiver)).toBe(97n);
-  expect(cameTo([{ ...logs[0]!, data: '0x' }], token, receiver)).toBe(0n);
+  expect(amountReceived(logs, token, receiver)).toBe(97n);
+  expect(amountReceived([{ ...logs[0]!, data: '0x' }], token, receiver)).toBe(0n);
 });

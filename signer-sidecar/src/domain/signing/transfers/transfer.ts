@@ -4,7 +4,7 @@
  */
 import { getAddress } from 'ethers';
 import { z } from 'zod';
-import { cameTo, decimals, movedFrom, transferData } from '../../../adapters/geth/erc20.ts';
+import { amountReceived, decimals, hasTransferFrom, transferData } from '../../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -27,7 +27,7 @@ import type { TransactionRequest } from '../transactions/fields.ts';
 import { accountOfKey } from '../transactions/idempotency.ts';
 import { sendRequest } from '../transactions/send.ts';
 import { parseAmount } from './amount.ts';
-import { type Receipt, waitForEnd, whyReverted } from './receipt.ts';
+import { type Receipt, waitForOutcome, whyReverted } from './receipt.ts';
 import { revertOf, revertText } from './revert.ts';
 
 /** Decimals of the native coin. */
@@ -88,7 +88,7 @@ export const transferBody = z
 export type TransferBody = z.output<typeof transferBody>;
 
 /** Response of POST /v1/transfers. */
-export const transferAnswer = z
+export const transferResponse = z
   .strictObject({
     id: z.uuid(),
     hash: z.string(),
@@ -105,7 +105,7 @@ export const transferAnswer = z
     gasUsed: z.string().optional(),
   })
   .meta({ id: 'TransferAnswer' });
-export type TransferAnswer = z.output<typeof transferAnswer>;
+export type TransferResponse = z.output<typeof transferResponse>;
 
 let waiting = 0;
 
@@ -113,7 +113,7 @@ let waiting = 0;
  * @returns state `mined`, or `sent` if mining takes longer than the caller waits
  * @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing
  */
-export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferAnswer> {
+export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferResponse> {
   const caller = withPassword(given, body.password);
   const account = accountOf(context, body.account, await accountOfKey(context, caller));
   const receiver = checked(body.receiver, 'receiver');
@@ -134,7 +134,7 @@ export async function transfer(context: SignerContext, body: TransferBody, given
         rethrowWithEvmVersion(context.chain, error),
       ),
   });
-  const answer: TransferAnswer = {
+  const response: TransferResponse = {
     id: stored.id,
     hash: stored.hash,
     state: 'sent',
@@ -144,9 +144,9 @@ export async function transfer(context: SignerContext, body: TransferBody, given
     amount: amount.toString(),
   };
   const party = outcomeSource(context, stored);
-  const receipt = await end({ ...context, chain: party }, stored, body.wait, caller.stopWaiting);
-  if (receipt === undefined) return answer;
-  return mined(party, { ...answer, state: 'mined' }, receipt, privacy && request.data);
+  const receipt = await awaitReceipt({ ...context, chain: party }, stored, body.wait, caller.stopWaiting);
+  if (receipt === undefined) return response;
+  return mined(party, { ...response, state: 'mined' }, receipt, privacy && request.data);
 }
 
 function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs | undefined {
@@ -245,7 +245,7 @@ async function check(
   }
 }
 
-async function end(
+async function awaitReceipt(
   context: SignerContext,
   { id, hash }: StoredTransaction,
   seconds: number,
@@ -254,10 +254,10 @@ async function end(
   if (seconds === 0 || waiting >= MAX_WAITING) return undefined;
   waiting += 1;
   try {
-    const ending = await waitForEnd(context, { id, hash }, performance.now() + seconds * 1000, stopWaiting);
-    if (ending.kind === 'pending') return undefined;
-    if (ending.kind === 'mined') return ending.receipt;
-    const { state, reason = '' } = ending.transaction;
+    const outcome = await waitForOutcome(context, { id, hash }, performance.now() + seconds * 1000, stopWaiting);
+    if (outcome.kind === 'pending') return undefined;
+    if (outcome.kind === 'mined') return outcome.receipt;
+    const { state, reason = '' } = outcome.transaction;
     if (state === 'failed') throw givenUp(id, hash, reason);
     throw transactionRejected(
       `the transaction ${hash} was ${state}: ${reason}`,
@@ -271,17 +271,17 @@ async function end(
 /** @param payload calldata of a private transfer, which is not on the chain */
 async function mined(
   chain: ChainClient,
-  answer: TransferAnswer,
+  response: TransferResponse,
   receipt: Receipt,
   payload: string | undefined,
-): Promise<TransferAnswer> {
-  const { hash, token, account, receiver } = answer;
-  const done = { ...answer, blockNumber: receipt.blockNumber, gasUsed: receipt.gasUsed.toString() };
+): Promise<TransferResponse> {
+  const { hash, token, account, receiver } = response;
+  const done = { ...response, blockNumber: receipt.blockNumber, gasUsed: receipt.gasUsed.toString() };
   if (!receipt.ok) {
     const revert = await whyReverted(chain, hash, receipt, payload);
     throw reverted(revertText(revert), { revert, transaction: done });
   }
   // A token can refuse a transfer without reverting.
-  if (token !== undefined && !movedFrom(receipt.logs, token, account)) throw notMoved({ transaction: done });
-  return token === undefined ? done : { ...done, received: cameTo(receipt.logs, token, receiver).toString() };
+  if (token !== undefined && !hasTransferFrom(receipt.logs, token, account)) throw notMoved({ transaction: done });
+  return token === undefined ? done : { ...done, received: amountReceived(receipt.logs, token, receiver).toString() };
 }

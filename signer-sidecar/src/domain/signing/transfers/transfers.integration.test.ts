@@ -21,7 +21,7 @@ import {
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../../adapters/store/postgres.ts';
 import type { Store } from '../../../adapters/store/store.ts';
-import { type RunningDoor, startDoor } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/door.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'11'.repeat(20)}`;
@@ -38,27 +38,27 @@ let chain: TestChain;
 let postgres: TestPostgres;
 const hsms: MemoryHsm[] = [];
 const stores: Store[] = [];
-const doors: RunningDoor[] = [];
+const gateways: RunningGateway[] = [];
 let account: string;
 /** Another account on the chain, which needs no funds. */
-const stranger = new Wallet(`0x${'51'.repeat(32)}`);
+const otherAccount = new Wallet(`0x${'51'.repeat(32)}`);
 
 const scopes = 'rpc://eth_*';
 const send = async (body: object, options: { door?: number; user?: string; key?: string } = {}): Promise<Reply> => {
-  const { door = 0, user = 'alice', key } = options;
-  return post(doors[door]!.ports.door, pki, body, {
+  const { door: gateway = 0, user = 'alice', key } = options;
+  return post(gateways[gateway]!.ports.door, pki, body, {
     path: '/v1/transfers',
     token: await tokens(user, scopes),
     headers: key === undefined ? {} : { 'idempotency-key': key },
   });
 };
 const get = async (path: string, user = 'alice', scope = scopes): Promise<Reply> =>
-  post(doors[0]!.ports.door, pki, '', { method: 'GET', path, token: await tokens(user, scope) });
+  post(gateways[0]!.ports.door, pki, '', { method: 'GET', path, token: await tokens(user, scope) });
 
 /** Sends a transaction from the other account and waits until it is mined. */
-async function strangers(to: string | undefined, data: string): Promise<{ contractAddress: string }> {
-  const nonce = Number(await chain.rpc('eth_getTransactionCount', [stranger.address, 'pending']));
-  const raw = await stranger.signTransaction({
+async function sendFromOtherAccount(to: string | undefined, data: string): Promise<{ contractAddress: string }> {
+  const nonce = Number(await chain.rpc('eth_getTransactionCount', [otherAccount.address, 'pending']));
+  const raw = await otherAccount.signTransaction({
     ...(to === undefined ? {} : { to }),
     data,
     nonce,
@@ -77,7 +77,7 @@ async function strangers(to: string | undefined, data: string): Promise<{ contra
 }
 
 async function newToken(supply: bigint): Promise<string> {
-  return (await strangers(undefined, tokenCreation(account, supply))).contractAddress.toLowerCase();
+  return (await sendFromOtherAccount(undefined, tokenCreation(account, supply))).contractAddress.toLowerCase();
 }
 
 async function tokenBalance(address: string, owner: string): Promise<bigint> {
@@ -109,14 +109,14 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
       });
       hsms.push(hsm);
       stores.push(store);
-      doors.push(await startDoor(config, log, { hsm, store, repair, checkpoints: noCheckpoints }));
+      gateways.push(await startGateway(config, log, { hsm, store, repair, checkpoints: noCheckpoints }));
       await store.whenReady();
     }
     await until(async () => (await get('/v1/accounts')).status === 200);
     await until(async () => (await send({ amount: '0', receiver })).status !== 503);
   });
   afterAll(async () => {
-    for (const door of doors) await door.stop();
+    for (const gateway of gateways) await gateway.stop();
     await chain?.stop();
     await postgres?.stop();
     pki?.remove();
@@ -134,9 +134,9 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     expect(await tokenBalance(address, receiver)).toBe(400n);
     expect(headers.location).toBe(`/v1/transactions/${body.id}`);
     await until(async () => (await get(headers.location!)).body.state === 'mined');
-    const seen = (await get(headers.location!)).body;
-    expect(seen).toMatchObject({ id: body.id, hash: body.hash, from: account, receipt: { status: 'success' } });
-    const steps = seen.history.map(({ state }: { state: string }) => state);
+    const view = (await get(headers.location!)).body;
+    expect(view).toMatchObject({ id: body.id, hash: body.hash, from: account, receipt: { status: 'success' } });
+    const steps = view.history.map(({ state }: { state: string }) => state);
     expect(steps).toEqual(['accepted', 'signed', 'sent', 'mined']);
     expect((await get(`/v1/transactions/${body.hash}`)).body.id).toBe(body.id);
   });
@@ -189,7 +189,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     await chain.rpc('anvil_setBalance', [account, '0x64']);
     const rpcToken = await tokens('bob', scopes);
     const sent = await post(
-      doors[1]!.ports.door,
+      gateways[1]!.ports.door,
       pki,
       rpc('eth_sendTransaction', [{ from: account, to: receiver, value: '0x1e', gas: '0x5208' }]),
       { token: rpcToken },
@@ -217,7 +217,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     for (const hsm of hsms) {
       // Change the token's mode after all checks that precede signing.
       hsm.before = async () => {
-        if (!paused) await strangers(address, token.encodeFunctionData('setMode', [tokenModes[mode]]));
+        if (!paused) await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes[mode]]));
         paused = true;
       };
     }
@@ -232,11 +232,11 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
 
   test('refuses a transfer that would revert or return false, before signing', async () => {
     const address = await newToken(100n);
-    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.custom]));
+    await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes.custom]));
     const before = signed();
     const custom = await send({ amount: '1', receiver, token: address });
     expect(custom).toMatchObject({ status: 422, body: { reason: 'would_revert', revert: { kind: 'custom' } } });
-    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
+    await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
     const no = await send({ amount: '1', receiver, token: address });
     expect(no).toMatchObject({ status: 422, body: { reason: 'would_revert' } });
     expect(no.body.title).toContain('returned false');
@@ -245,7 +245,7 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
 
   test('reports not_moved when a token returns true without a transfer', async () => {
     const address = await newToken(100n);
-    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
+    await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
     const { status, body } = await send({ amount: '1', receiver, token: address, wait: 30 });
     expect({ status, reason: body.reason }).toEqual({ status: 422, reason: 'not_moved' });
   });
@@ -254,13 +254,13 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     const address = await newToken(100n);
     const user = 'poller';
     const paid = await send({ amount: '7', receiver, token: address, wait: 30 }, { user });
-    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
+    await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes.movesNothing]));
     const unpaid = await send({ amount: '1', receiver, token: address, wait: 0 }, { user });
-    await strangers(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
+    await sendFromOtherAccount(address, token.encodeFunctionData('setMode', [tokenModes.answersFalse]));
     const data = token.encodeFunctionData('transfer', [receiver, 1]);
     const viaRpc = async (fields: object) => {
       const call = rpc('eth_sendTransaction', [{ from: account, ...fields }]);
-      return (await post(doors[0]!.ports.door, pki, call, { token: await tokens(user, scopes) })).body.result;
+      return (await post(gateways[0]!.ports.door, pki, call, { token: await tokens(user, scopes) })).body.result;
     };
     const hashes = [
       paid.body.hash,
