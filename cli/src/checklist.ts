@@ -10,9 +10,9 @@ import { renderMarkdown, renderText } from './checklist/text.ts';
 import { buildView, type ChecklistView, passes, STALE } from './checklist/view.ts';
 import { command, oneOf, type Runnable, type ValuesOf } from './command-line.ts';
 import { readFreshness } from './freshness.ts';
+import { GatewayError } from './gateway-client.ts';
 import { cluster } from './options.ts';
 import { listReadable } from './read.ts';
-import { GatewayError } from './signer-door.ts';
 import { type GatewayValues, gatewayOptions, withGateway } from './signer-options.ts';
 
 const options = {

@@ -1,11 +1,11 @@
 import { command, type Runnable } from './command-line.ts';
+import { explain } from './errors.ts';
 import { LEVELS, type Line, parseLine, renderLine } from './logs/line.ts';
 import { type Source, sourcesOf } from './logs/pods.ts';
 import { LogStreams, type StreamOptions } from './logs/stream.ts';
 import { verifyCommand } from './logs/verify.ts';
 import { allNamespacesOption } from './namespaces.ts';
 import { cluster, clusterOptions } from './options.ts';
-import { explain } from './rights.ts';
 
 const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400 };
 

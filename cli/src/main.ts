@@ -1,6 +1,6 @@
 import { rootCommand } from './commands.ts';
 import { complete } from './completion.ts';
-import { explain } from './rights.ts';
+import { explain } from './errors.ts';
 import { cleanUp } from './route/cleanup.ts';
 import { version } from './version.ts';
 

@@ -3,7 +3,7 @@ import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
-import { missingPermission } from './rights.ts';
+import { missingPermission } from './errors.ts';
 import { age } from './table.ts';
 
 /** Whether an operator is updating status, according to its leader Lease. */

@@ -12,8 +12,8 @@ import {
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { type MissingPermission, missingPermission } from './errors.ts';
 import { organizationsIn } from './namespaces.ts';
-import { type MissingPermission, missingPermission } from './rights.ts';
 
 /** The resources read from the cluster. Any list may be empty. */
 export interface NetworkState {

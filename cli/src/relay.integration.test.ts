@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { GatewayClient } from './gateway-client.ts';
 import { startRelay } from './relay.ts';
-import { GatewayClient } from './signer-door.ts';
 
 let pki: TestPki;
 let relay: Server;

@@ -21,7 +21,7 @@ import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
-import { bucketOptions, openBackupSource } from './restore-place.ts';
+import { bucketOptions, openBackupSource } from './restore-source.ts';
 
 /** Reads the age identities in a file and ignores other lines. @throws Error that does not reveal the file's content */
 export function readIdentities(file: string): string[] {

@@ -5,11 +5,11 @@ import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
+import { explainMissingPermission } from './errors.ts';
 import { type Freshness, isOutdated, readFreshness, renderFreshness } from './freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 import { listReadable } from './read.ts';
-import { explainMissingPermission } from './rights.ts';
 import { oneLine, table } from './table.ts';
 
 /** Input of `rollout status`. */

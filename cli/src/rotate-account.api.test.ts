@@ -11,7 +11,7 @@ import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -21,7 +21,7 @@ import {
   TestPki,
   testConfig,
   testSigner,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { rotate } from './rotate.ts';
 

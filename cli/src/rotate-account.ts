@@ -5,9 +5,9 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from './command-line.ts';
 import { warnIfStale } from './freshness.ts';
+import type { GatewayClient } from './gateway-client.ts';
 import { cluster, outputOption } from './options.ts';
 import { type Holdings, isComplete, type Rotation, rotationSteps, type Step } from './rotate-account-steps.ts';
-import type { GatewayClient } from './signer-door.ts';
 import { gatewayOptions, withGateway } from './signer-options.ts';
 
 export const rotateAccount: Runnable = command({

@@ -1,9 +1,9 @@
 import type { ValuesOf } from './command-line.ts';
+import { GatewayClient } from './gateway-client.ts';
 import { outputOption } from './options.ts';
 import { readTokenFile } from './proxy/token-file.ts';
 import { routeOptions } from './route/options.ts';
 import { withRoute } from './route/route.ts';
-import { GatewayClient } from './signer-door.ts';
 
 /** Options for the route to a gateway and for the caller's JWT. */
 export const gatewayOptions = { '--token-file <FILE>': 'File that contains your JWT', ...routeOptions } as const;

@@ -1,9 +1,9 @@
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { decodeTrimmed, rawSecret, rawTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { type GatewayClient, GatewayError } from './gateway-client.ts';
 import { cluster } from './options.ts';
 import { readSecretFile } from './secrets.ts';
-import { type GatewayClient, GatewayError } from './signer-door.ts';
 import type { Values } from './signer-options.ts';
 
 export interface CurrentPin {

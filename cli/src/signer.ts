@@ -1,9 +1,9 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { command, type Runnable } from './command-line.ts';
+import { type GatewayClient, GatewayError } from './gateway-client.ts';
 import { readSession } from './proxy/files.ts';
 import { readNewSecret, readSecret, readSpellings } from './secrets.ts';
 import { check } from './signer-check.ts';
-import { type GatewayClient, GatewayError } from './signer-door.ts';
 import { signerOptions, sourceOf, type Values, withGateway } from './signer-options.ts';
 import { currentPin } from './signer-pin.ts';
 

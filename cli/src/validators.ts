@@ -1,11 +1,11 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { command, type Runnable } from './command-line.ts';
+import { explainMissingPermission } from './errors.ts';
 import { readFreshness, renderFreshness } from './freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from './namespaces.ts';
 import { cluster, clusterOptions, outputOption } from './options.ts';
 import { type NetworkState, readNetwork, selectNetwork } from './read.ts';
-import { explainMissingPermission } from './rights.ts';
 import { count, oneLine, table } from './table.ts';
 
 /**

@@ -12,7 +12,11 @@ import {
   PRIVATE_METHODS,
   TRACE_METHOD,
 } from '@quorum-operator/signer-sidecar/base/methods.ts';
-import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
+import {
+  stateMetrics,
+  tesseraMetrics,
+  upMetric,
+} from '@quorum-operator/signer-sidecar/server/tessera-sidecar/metrics.ts';
 import { reasonsByKind } from '@quorum-operator/tools/generate/runbooks.ts';
 import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   makeIssuer,
   OPERATOR_URI,
@@ -13,7 +13,7 @@ import {
   TestChain,
   TestPki,
   testConfig,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { hexlify, toQuantity, toUtf8Bytes, verifyMessage } from 'ethers';

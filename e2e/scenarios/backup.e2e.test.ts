@@ -2,7 +2,7 @@ import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/backup-looks.ts';
+import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/destination-checks.ts';
 import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -10,13 +10,19 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { Bucket } from '../src/scenario/bucket.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
-import { confirmDeletion } from '../src/scenario/consent.ts';
+import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { killPod } from '../src/scenario/kill-pod.ts';
 import { quorum as runQuorum } from '../src/scenario/kubectl-quorum.ts';
 import { type ExpectedRow, lateRows, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import {
+  hasCluster,
+  hasGoQuorum,
+  isLocal,
+  openSharedCluster,
+  runsSlowScenarios,
+} from '../src/scenario/shared-cluster.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const NODE = 'alpha-member';

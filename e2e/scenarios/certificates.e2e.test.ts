@@ -10,13 +10,13 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ageCertificate, expireCertificate } from '../src/scenario/aged-certificate.ts';
-import { type GatewayLoad, startGatewayLoad } from '../src/scenario/door-load.ts';
-import { tesseraClientSecret } from '../src/scenario/manager-calls.ts';
-import { conditionOf } from '../src/scenario/managers.ts';
+import { type GatewayLoad, startGatewayLoad } from '../src/scenario/gateway-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { stopOperator } from '../src/scenario/operator-faults.ts';
 import { readPayloads, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
+import { tesseraClientSecret } from '../src/scenario/tessera-calls.ts';
+import { conditionOf } from '../src/scenario/tessera-nodes.ts';
 
 const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');

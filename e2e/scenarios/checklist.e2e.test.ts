@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/outsider.ts';
+import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/ingress-probe.ts';
 import { applyManifests, type Images, imageOf, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -25,8 +25,14 @@ import {
   unmetRows,
 } from '../src/scenario/live-checklist.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
-import { RULES_KIND } from '../src/scenario/rules-kind.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { RULES_KIND } from '../src/scenario/prometheus-crds.ts';
+import {
+  hasCluster,
+  hasGoQuorum,
+  isLocal,
+  openSharedCluster,
+  runsSlowScenarios,
+} from '../src/scenario/shared-cluster.ts';
 import { stopEnforcingPolicies } from '../src/scenario/unenforced-policies.ts';
 
 const ALPHA = organizationNamespace('alpha');

@@ -7,7 +7,7 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { backdateSecret } from '../src/scenario/backdate.ts';
-import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import {
   applyDatabaseExample,
   hasCloudNativePg,
@@ -15,11 +15,11 @@ import {
   removeCloudNativePg,
 } from '../src/scenario/cloudnativepg.ts';
 import { type ExpectedRow, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
-import { secretTexts } from '../src/scenario/manager-calls.ts';
-import { ALPHA, ALPHA_NAME, conditionOf, statusOf } from '../src/scenario/managers.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { readPayloads, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
+import { secretTexts } from '../src/scenario/tessera-calls.ts';
+import { ALPHA, ALPHA_NAME, conditionOf, statusOf } from '../src/scenario/tessera-nodes.ts';
 
 const RUN = randomBytes(4).toString('hex');
 const alphaTessera = { name: ALPHA_NAME, namespace: ALPHA };

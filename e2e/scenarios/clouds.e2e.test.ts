@@ -4,10 +4,10 @@ import { CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Clouds, removeClouds, startClouds } from '../src/scenario/clouds.ts';
-import { conditionOf, statusOf, type TesseraRef } from '../src/scenario/managers.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
+import { openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 import { consortium, createNamespace, namespaceOf, type SmallNetwork } from '../src/scenario/small-network.ts';
-import { openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { conditionOf, statusOf, type TesseraRef } from '../src/scenario/tessera-nodes.ts';
 
 /** The validator is only declared. Tessera does not need a running one. */
 const NETWORK: SmallNetwork = { name: 'clouded', organization: 'bravo' };

@@ -17,10 +17,10 @@ import { networkManifests } from '../src/gitops/network.ts';
 import { getJson, type Pipeline, type Report, type Unit } from '../src/gitops/pipeline.ts';
 import { Processes } from '../src/gitops/processes.ts';
 import { Repository } from '../src/gitops/repository.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { survivors } from '../src/scenario/lifecycle.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 
 const NETWORK = 'networks/demo/network.yaml';
 const SOON = { timeout: 180_000, interval: 1_000 };

@@ -6,14 +6,14 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
-import { confirmDeletion } from '../src/scenario/consent.ts';
+import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { killValidatorUnderLoad } from '../src/scenario/kill-validator.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { stopOperator } from '../src/scenario/operator-faults.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 /** The fields of a live object that these tests read. */
 interface Live {

@@ -23,7 +23,7 @@ import {
   removePayloadDatabase,
   startPayloadDatabase,
 } from '../src/scenario/payload-database.ts';
-import { hasCluster, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const [NAMESPACE, SIGNER, NODE] = ['demo-alpha', 'alpha-signer', 'alpha-validator'];
 

@@ -8,15 +8,15 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import { createIssuer, createLoginKey } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { callGethBatch } from '../src/scenario/consensus.ts';
+import { deploymentSigner } from '../src/scenario/deployment-signer.ts';
 import { ExistingNetwork, type NetworkShape } from '../src/scenario/existing-network.ts';
+import { callGethBatch } from '../src/scenario/geth-rpc.ts';
 import { quorumInProcessNetwork } from '../src/scenario/kubectl-quorum.ts';
 import { createHostVolume } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { type Outside, openOutside } from '../src/scenario/outside.ts';
-import { deploymentSigner } from '../src/scenario/own-signer.ts';
+import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 import { importNodeKey, namespaceOf, validator, waitForNodesReady } from '../src/scenario/small-network.ts';
-import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
 
 const MOVED = { name: CONSORTIUM, organization: 'alpha' };
 const namespace = namespaceOf(MOVED);

@@ -13,14 +13,14 @@ import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { declareEmergency } from '../src/scenario/break-glass.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { ADOPTED, importChainData, openSecondCluster } from '../src/scenario/lost-cluster.ts';
 import { applyRestored, identityOf, loadSignerDatabase } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const MEMBER = 'alpha-member';

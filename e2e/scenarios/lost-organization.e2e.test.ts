@@ -6,9 +6,9 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupVolume } from '../src/scenario/backup-place.ts';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import {
   applyRestored,
@@ -18,7 +18,7 @@ import {
   volumesOf,
 } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const MEMBER = 'alpha-member';

@@ -21,13 +21,13 @@ import { expectMined, expectPageSends, withProxy } from '../src/docs/quick-start
 import { importExport } from '../src/goquorum/import-export.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import { childrenOf } from '../src/scenario/children.ts';
-import { ExportClient } from '../src/scenario/desk.ts';
 import { podFacts } from '../src/scenario/evidence.ts';
 import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { applyInReverse, deleteConsortium, deleteNamespaces, survivors } from '../src/scenario/lifecycle.ts';
 import { onlyExample, removeNetworks } from '../src/scenario/only-example.ts';
 import { type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { ExportClient } from '../src/scenario/workstation.ts';
 import { writesSince } from '../src/scenario/writes.ts';
 
 const OPERATOR_USER = `system:serviceaccount:${OPERATOR_NAMESPACE}:quorum-operator`;

@@ -23,7 +23,7 @@ import { onlyExample } from '../src/scenario/only-example.ts';
 import { OUTSIDE, type Outside, openOutside } from '../src/scenario/outside.ts';
 import { expectedResults, type Prober, probeAll } from '../src/scenario/reach.ts';
 import * as remote from '../src/scenario/remote-member.ts';
-import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 
 const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');

@@ -14,10 +14,10 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import { ADMIN_SCOPE, type Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { searchPods } from '../src/scenario/canary.ts';
-import { startGatewayLoad } from '../src/scenario/door-load.ts';
+import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/deployment-signer.ts';
+import { startGatewayLoad } from '../src/scenario/gateway-load.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
-import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/own-signer.ts';
-import { hasCluster, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { hasCluster, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 
 const NAME = DEPLOYMENT_SIGNER;
 const namespace = organizationNamespace('alpha');

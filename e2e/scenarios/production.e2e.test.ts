@@ -16,7 +16,7 @@ import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operat
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { CLUSTER_REF, removeClusterStandIn, startClusterStandIn } from '../src/scenario/database-beside.ts';
+import { CLUSTER_REF, removeClusterStandIn, startClusterStandIn } from '../src/scenario/cloudnativepg-stand-in.ts';
 import { processesOf } from '../src/scenario/evidence.ts';
 import { SENSORS } from '../src/scenario/intrusion-sensors.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
@@ -29,13 +29,13 @@ import {
   unmetRows,
 } from '../src/scenario/live-checklist.ts';
 import { COLLECTORS, collectedFiles } from '../src/scenario/log-collector.ts';
-import { conditionOf } from '../src/scenario/managers.ts';
+import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/scenario/node-agents.ts';
 import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
 import { DEPLOYMENT_SIGNERS, KUBE_NODES, TESSERA } from '../src/scenario/production.ts';
 import { followGuide, runStep } from '../src/scenario/production-guide.ts';
 import { openPlatform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
-import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/scenario/watchers.ts';
+import { conditionOf } from '../src/scenario/tessera-nodes.ts';
 
 const { GOQUORUM_BIN, QUORUM_NIGHTLY, QUORUM_E2E_CLUSTER, QUORUM_E2E_KEEP } = process.env;
 const possible =

@@ -7,6 +7,7 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/deployment-signer.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
 import { killAllUntilReplaced, killPod, killUntilReplaced } from '../src/scenario/kill-pod.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
@@ -16,7 +17,6 @@ import {
   killOperatorUntilNewLeader,
   wakeFormerLeader,
 } from '../src/scenario/operator-faults.ts';
-import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/own-signer.ts';
 import {
   evict,
   head,
@@ -27,7 +27,7 @@ import {
   validatorPods,
   watchReplacement,
 } from '../src/scenario/roll-out.ts';
-import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 
 /**
  * Limit in seconds: three block periods plus one request timeout, which equals two consecutive timeouts (3 s and 6 s).

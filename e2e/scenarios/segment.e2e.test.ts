@@ -8,8 +8,21 @@ import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { confirmDeletion } from '../src/scenario/consent.ts';
+import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
 import { type ExpectedRow, lateRows, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
+import {
+  closeDatabase,
+  databaseSpec,
+  LOGIN_SECRET,
+  passwordSpec,
+  removePayloadDatabase,
+  setDiskFull,
+  startPayloadDatabase,
+} from '../src/scenario/payload-database.ts';
+import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
+import { expectedResults, probeAll } from '../src/scenario/reach.ts';
+import { declareSegment, segmentProbers, segmentTargets } from '../src/scenario/segment.ts';
+import { hasTessera, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 import {
   ALPHA,
   ALPHA_NAME,
@@ -23,20 +36,7 @@ import {
   startOf,
   statusOf,
   type TesseraRef,
-} from '../src/scenario/managers.ts';
-import {
-  closeDatabase,
-  databaseSpec,
-  LOGIN_SECRET,
-  passwordSpec,
-  removePayloadDatabase,
-  setDiskFull,
-  startPayloadDatabase,
-} from '../src/scenario/payload-database.ts';
-import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { expectedResults, probeAll } from '../src/scenario/reach.ts';
-import { declareSegment, segmentProbers, segmentTargets } from '../src/scenario/segment.ts';
-import { hasTessera, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+} from '../src/scenario/tessera-nodes.ts';
 import { guardVault, LOGIN, removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/scenario/vault.ts';
 
 /** Random per run, so that data in a reused cluster cannot satisfy an assertion. */

@@ -6,13 +6,13 @@ import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BackupVolume } from '../src/scenario/backup-place.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { applyRestored, identityOf, volumesOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { head } from '../src/scenario/roll-out.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const NAMESPACE = organizationNamespace('alpha');

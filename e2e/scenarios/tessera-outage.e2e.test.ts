@@ -2,11 +2,11 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { callGeth } from '../src/scenario/consensus.ts';
-import { ALPHA, BRAVO, statusOf, thirdMember } from '../src/scenario/managers.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import { sendPayloads } from '../src/scenario/private-payloads.ts';
-import { openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+import { openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
+import { ALPHA, BRAVO, statusOf, thirdMember } from '../src/scenario/tessera-nodes.ts';
 
 const CHARLIE = organizationNamespace('charlie');
 

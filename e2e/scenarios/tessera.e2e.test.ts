@@ -10,19 +10,35 @@ import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { HandshakeCase } from '../fixtures/client/handshakes.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
-import { callGeth } from '../src/scenario/consensus.ts';
-import { confirmDeletion } from '../src/scenario/consent.ts';
+import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { findKeys, keysInMemory } from '../src/scenario/key-search.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { liveReport } from '../src/scenario/live-checklist.ts';
+import { onlyExample } from '../src/scenario/only-example.ts';
+import {
+  databaseSpec,
+  dumpPayloads,
+  LOGIN_SECRET,
+  removePayloadDatabase,
+  startPayloadDatabase,
+} from '../src/scenario/payload-database.ts';
+import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
+import {
+  hasCluster,
+  hasTessera,
+  isLocal,
+  openSharedCluster,
+  runsSlowScenarios,
+} from '../src/scenario/shared-cluster.ts';
 import {
   type Caller,
   handshakeJob,
   secretTexts,
   tesseraClientSecret,
   upchecksDuring,
-} from '../src/scenario/manager-calls.ts';
-import { readByTessera } from '../src/scenario/manager-files.ts';
+} from '../src/scenario/tessera-calls.ts';
+import { readByTessera } from '../src/scenario/tessera-files.ts';
 import {
   ALPHA,
   ALPHA_NAME,
@@ -34,17 +50,7 @@ import {
   startOf,
   type TesseraRef,
   thirdMember,
-} from '../src/scenario/managers.ts';
-import { onlyExample } from '../src/scenario/only-example.ts';
-import {
-  databaseSpec,
-  dumpPayloads,
-  LOGIN_SECRET,
-  removePayloadDatabase,
-  startPayloadDatabase,
-} from '../src/scenario/payload-database.ts';
-import { readPayloads, refusedPayload, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, hasTessera, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/stage.ts';
+} from '../src/scenario/tessera-nodes.ts';
 import { removeVault, startVault, VAULT_TIMEOUT_MS, type Vault } from '../src/scenario/vault.ts';
 
 const NAME = ALPHA_NAME;

@@ -13,10 +13,10 @@ import { applyExample, CLIENT_NAMESPACE, organizationCa } from '@quorum-operator
 import { ADMIN_SCOPE, createIssuer, createLoginKey, type Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { portForward, startRelay } from '../src/scenario/desk.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
-import { hasCluster, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { portForward, startRelay } from '../src/scenario/workstation.ts';
 
 const BACKEND = join(REPOSITORY, 'examples', 'unattended-backend');
 const SIGNER = ['alpha-signer', '-n', 'demo-alpha'];

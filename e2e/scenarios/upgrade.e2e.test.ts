@@ -30,13 +30,13 @@ import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
-import { BackupVolume } from '../src/scenario/backup-place.ts';
-import { callGeth, callGethBatch } from '../src/scenario/consensus.ts';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import { callGeth, callGethBatch } from '../src/scenario/geth-rpc.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { buildRelease, type Release } from '../src/scenario/release.ts';
-import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;

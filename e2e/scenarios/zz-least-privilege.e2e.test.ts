@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { type Grant, grantName, grantsOf, unusedOf, usesOf } from '../src/rbac/grants.ts';
 import { unexplainedRefusals } from '../src/rbac/refusals.ts';
 import { podFacts } from '../src/scenario/evidence.ts';
-import { isLocal, openSharedCluster } from '../src/scenario/stage.ts';
+import { isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const ACCOUNT = { namespace: OPERATOR_NAMESPACE, name: 'quorum-operator' };
 const USER = `system:serviceaccount:${ACCOUNT.namespace}:${ACCOUNT.name}`;

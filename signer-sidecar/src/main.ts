@@ -36,10 +36,12 @@ async function run(argv: string[]): Promise<void> {
     return (await import('./programs/hsm-check.ts')).runHsmWait(rest[0] ?? '', rest[1] ?? '{}');
   }
   if (subcommand === 'outsider') {
-    return (await import('./programs/outsider.ts')).runIngressProbe(process.env.OUTSIDER_TARGETS ?? '');
+    return (await import('./programs/ingress-probe.ts')).runIngressProbe(process.env.OUTSIDER_TARGETS ?? '');
   }
   if (subcommand === 'backup-look') {
-    return (await import('./programs/backup-look.ts')).runDestinationCheck(process.env.BACKUP_DESTINATION ?? '');
+    return (await import('./programs/backup-destination-check.ts')).runDestinationCheck(
+      process.env.BACKUP_DESTINATION ?? '',
+    );
   }
   const { values } = parseArgs({ args: rest, options: { config: { type: 'string' } } });
   const { config } = values;
@@ -47,9 +49,9 @@ async function run(argv: string[]): Promise<void> {
   switch (subcommand) {
     case 'door':
       (await import('./programs/heap.ts')).tuneHeap();
-      return (await import('./programs/door.ts')).runGateway(config);
+      return (await import('./programs/gateway.ts')).runGateway(config);
     case 'companion':
-      return (await import('./programs/companion.ts')).runTesseraSidecar(config);
+      return (await import('./programs/tessera-sidecar.ts')).runTesseraSidecar(config);
     case 'tessera-keys':
       return (await import('./programs/tessera-keys.ts')).runTesseraKeys(config);
     case 'log-export':

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { exportCommand } from '../export.ts';

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { blockLines } from './accounts.ts';
 import { ExportFolder, readManifest } from './folder.ts';
-import { openPayloadServer } from './payload-door.ts';
+import { openPayloadServer } from './payload-server.ts';
 import type { PrivateRoot } from './private.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { storageRoot } from '@quorum-operator/common/ethereum/trie.ts';
-import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { keccak256, toBeHex } from 'ethers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ExportFolder, verifyFolder } from './folder.ts';
-import { openPayloadServer } from './payload-door.ts';
+import { openPayloadServer } from './payload-server.ts';
 import { replay } from './replay.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 

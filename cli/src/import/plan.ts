@@ -2,7 +2,7 @@ import { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
-import { isProposerOrderStable } from '@quorum-operator/common/ethereum/turns.ts';
+import { isProposerOrderStable } from '@quorum-operator/common/ethereum/proposer-order.ts';
 import { type CommandLine, integerFlag, isSet } from './command-line.ts';
 import { blocker, type Finding, warning } from './finding.ts';
 import { extraArgs, flagFindings } from './flags.ts';

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { apiError } from '@quorum-operator/common/kube/refusal.ts';
+import { apiError } from '@quorum-operator/common/kube/error-response.ts';
 import { Transport } from '@quorum-operator/common/kube/transport.ts';
 import { accessOf } from '../options.ts';
 import type { Source } from './pods.ts';

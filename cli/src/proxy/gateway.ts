@@ -1,7 +1,7 @@
 /** Sends requests and opens WebSockets to a gateway, with TLS and the user's token. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { type Agent, request } from 'node:https';
-import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/door-paths.ts';
+import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { WebSocket } from 'ws';
 import { readBody } from './body.ts';
 import { errorIn, jsonIn, ProxyError, withAdviceInMessage } from './json-rpc.ts';

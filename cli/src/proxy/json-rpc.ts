@@ -1,5 +1,5 @@
 /** JSON-RPC messages as text. The proxy never serializes a client's JSON again, which would round numbers above 2^53. */
-import { messageWithAdvice } from '@quorum-operator/common/contracts/door-paths.ts';
+import { messageWithAdvice } from '@quorum-operator/common/contracts/gateway-paths.ts';
 
 /** An error for the client. The message includes the remedy, because tools display nothing else. */
 export class ProxyError extends Error {

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   bootstrapAndOpenSession,
   makeIssuer,
@@ -14,7 +14,7 @@ import {
   testConfig,
   tokenSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { ProxyProcess, sendRequest, TestSocket } from '../../test/proxy/clients.ts';

@@ -1,5 +1,5 @@
 /** The session that lets the proxy sign. */
-import { reasonOf } from '@quorum-operator/common/contracts/door-paths.ts';
+import { reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { type Gateway, refusalOf } from './gateway.ts';
 import { messageOf, ProxyError, type RpcErrorObject } from './json-rpc.ts';
 import { type Log, renewalTime } from './token.ts';

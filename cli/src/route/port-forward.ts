@@ -6,8 +6,8 @@
  */
 import { Duplex } from 'node:stream';
 import type { AccessSource, ApiServerAccess } from '@quorum-operator/common/kube/credentials.ts';
+import { apiError } from '@quorum-operator/common/kube/error-response.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
-import { apiError } from '@quorum-operator/common/kube/refusal.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import WebSocket from 'ws';
 import { failure } from './agent.ts';

@@ -7,8 +7,8 @@ import { labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/na
 import { KubeApiError, KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { explain } from '../errors.ts';
 import { accessOf } from '../options.ts';
-import { explain } from '../rights.ts';
 import {
   type Address,
   connectDirectly,

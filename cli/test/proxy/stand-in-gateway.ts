@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { wrongHttp } from '@quorum-operator/signer-sidecar/base/errors.ts';
-import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
 
 export interface RecordedRequest {

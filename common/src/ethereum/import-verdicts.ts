@@ -10,8 +10,8 @@ import { configFields, DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } 
 import { validatorContract } from './genesis-validators.ts';
 import type { DecodeNotes, Rejection } from './go-json.ts';
 import type { JsonObject } from './json-members.ts';
+import { isProposerOrderStable } from './proposer-order.ts';
 import { timingVerdicts } from './timing-verdicts.ts';
-import { isProposerOrderStable } from './turns.ts';
 import { fatal, type GenesisVerdict, risky, safe } from './verdict.ts';
 
 export type { GenesisVerdict };

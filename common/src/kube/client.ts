@@ -12,10 +12,10 @@ import type {
 } from './client-options.ts';
 import { type AccessSource, clusterAccess } from './credentials.ts';
 import { deadline, sleep } from './deadline.ts';
+import { apiError } from './error-response.ts';
 import { KubeApiError, KubeConnectionError } from './errors.ts';
 import { KubeMetrics } from './metrics.ts';
 import { collectionPath, objectPath, requireNamespace, withQuery } from './paths.ts';
-import { apiError } from './refusal.ts';
 import { retryDelay } from './retry.ts';
 import type { ServerClock } from './server-clock.ts';
 import { type HttpResponse, type Method, Transport, textOf } from './transport.ts';

@@ -7,7 +7,7 @@ import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { DIGEST, message, openPolicy, organizationPolicies, unmanagedPod } from './organization-policies.ts';
-import { policyBypasses } from './ways-around.ts';
+import { policyBypasses } from './policy-bypasses.ts';
 
 const unique = Date.now().toString(36);
 const system = `quorum-system-${unique}`;

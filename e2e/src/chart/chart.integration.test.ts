@@ -6,7 +6,7 @@ import type { Manifest } from '@quorum-operator/common/test/api-server/api-clien
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { CLUSTER_WIDE, PER_NAMESPACE } from '@quorum-operator/operator/domain/informers.ts';
 import { CHART, findHelm, helm, REQUIRED, render, renderText, set } from '@quorum-operator/tools/chart/helm.ts';
-import { parseRbacRules, rbacPage } from '@quorum-operator/tools/generate/rights.ts';
+import { parseRbacRules, rbacPage } from '@quorum-operator/tools/generate/rbac.ts';
 import { describe, expect, test } from 'vitest';
 
 const golden = join(import.meta.dirname, 'golden');

@@ -8,11 +8,11 @@ import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { StatusPoller } from '@quorum-operator/signer-sidecar/adapters/geth/status-poller.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
-import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { node, observations, pod, reading, waitForVerdict } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './observation-fixture.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 

@@ -9,14 +9,14 @@ import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import type { TesseraObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
-import { observeLeftoverKeys } from '@quorum-operator/operator/controllers/checklist/observe/left-keys.ts';
-import { observeTesseraKeys } from '@quorum-operator/operator/controllers/checklist/observe/manager-keys.ts';
+import { observeLeftoverKeys } from '@quorum-operator/operator/controllers/checklist/observe/leftover-keys.ts';
 import { Readings } from '@quorum-operator/operator/controllers/checklist/observe/readings.ts';
+import { observeTesseraKeys } from '@quorum-operator/operator/controllers/checklist/observe/tessera-keys.ts';
 import { observeCredentials } from '@quorum-operator/operator/controllers/checklist/observe/vault-credentials.ts';
 import { generateTesseraKey } from '@quorum-operator/operator/domain/tessera/keys.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, test } from 'vitest';
-import { node, observations, pod, reading, waitForVerdict } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './observation-fixture.ts';
 
 const unique = Date.now().toString(36);
 const ORGANIZATIONS = ['alpha', 'bravo'] as const;

@@ -4,11 +4,16 @@ import { createServer, type Server } from 'node:http';
 import type { SignerObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
 import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
-import { OPERATOR_URI, post, TestPki, testConfig } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
+import {
+  OPERATOR_URI,
+  post,
+  TestPki,
+  testConfig,
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { ManualChain, observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { node, observations, reading, waitForVerdict } from './world.ts';
+import { node, observations, reading, waitForVerdict } from './observation-fixture.ts';
 
 /** The signer whose gateways run the observer. */
 const signer: SignerObservation = {

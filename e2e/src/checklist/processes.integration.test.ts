@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { readEvidence } from '@quorum-operator/signer-sidecar/server/evidence/read.ts';
 import { listeningSockets } from '@quorum-operator/signer-sidecar/server/evidence/sockets.ts';
 import { afterEach, describe, test, vi } from 'vitest';
-import { node, observations, pod, reading, waitForVerdict } from './world.ts';
+import { node, observations, pod, reading, waitForVerdict } from './observation-fixture.ts';
 
 /** Python script that sets no_new_privs, a seccomp filter and a UID as in a pod, and then sleeps. */
 const confined = `

@@ -9,7 +9,7 @@ import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import type { GatewayObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
 import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { observeReplication } from '@quorum-operator/signer-sidecar/server/ops/replication.ts';
 import {
   makeIssuer,
@@ -18,14 +18,14 @@ import {
   TestChain,
   TestPki,
   testConfig,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { node, observations, reading, waitForVerdict } from './observation-fixture.ts';
 import { Replica } from './replica.ts';
-import { node, observations, reading, waitForVerdict } from './world.ts';
 
 const log = pino({ level: 'silent' });
 const TOKEN = { label: 'accounts', serial: '0042', pin: 'crypto-user:secret' };

@@ -14,7 +14,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { node, observations, reading, waitForVerdict } from './world.ts';
+import { node, observations, reading, waitForVerdict } from './observation-fixture.ts';
 
 describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
   let token: TestToken;

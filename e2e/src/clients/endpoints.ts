@@ -8,14 +8,14 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   bootstrapAndOpenSession,
   makeIssuer,
   TestPki,
   testConfig,
   tokenSigner,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { makeTestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { encryptKeystoreJsonSync, Wallet } from 'ethers';

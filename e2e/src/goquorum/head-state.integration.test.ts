@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import { SNAPSHOT_SCRIPT } from '@quorum-operator/operator/controllers/backup/build/snapshot-trial.ts';
-import { evaluateSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-trial.ts';
+import { SNAPSHOT_SCRIPT } from '@quorum-operator/operator/controllers/backup/build/snapshot-restore-test.ts';
+import { evaluateSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-restore-test.ts';
 import { parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { StatusPoller } from '@quorum-operator/signer-sidecar/adapters/geth/status-poller.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';

@@ -6,7 +6,7 @@ import { outcomeOf } from '@quorum-operator/signer-sidecar/adapters/geth/outcome
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { transactionById } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   CHAIN_ID,
@@ -17,7 +17,7 @@ import {
   testConfig,
   testSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { encryptKeystoreJsonSync, Transaction, Wallet } from 'ethers';
 import { pino } from 'pino';

@@ -1,7 +1,7 @@
 /** Tests the transfer API against real GoQuorum's errors, receipts and blocks. */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm, noCheckpoints } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -13,7 +13,7 @@ import {
   testConfig,
   testSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, Wallet } from 'ethers';
 import { pino } from 'pino';

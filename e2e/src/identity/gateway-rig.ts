@@ -29,7 +29,7 @@ import {
   testConsortium,
   testMember,
 } from '@quorum-operator/operator/test/workload/operator-testing.ts';
-import { rpc, TestChain } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { rpc, TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 
 const MAIN = join(import.meta.dirname, '../../../signer-sidecar/src/main.ts');
 const NODE = 'alpha-validator';

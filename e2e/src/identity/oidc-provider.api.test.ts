@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { EVENTS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
-import { makeIssuer } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { makeIssuer } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { exportJWK, generateKeyPair, type JWK } from 'jose';
 import Provider from 'oidc-provider';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

@@ -11,7 +11,7 @@ import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   AUDIENCE,
   bootstrapAndOpenSession,
@@ -24,7 +24,7 @@ import {
   testConfig,
   tokenSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';

@@ -3,7 +3,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { type CertificateFields, inspect, renewalTime } from '@quorum-operator/operator/domain/pki/inspect.ts';
 import { secretData } from '@quorum-operator/operator/domain/pki/secrets.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
-import { secretTexts } from './manager-calls.ts';
+import { secretTexts } from './tessera-calls.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { Wallet } from 'ethers';
 import { PlainNode } from '../goquorum/plain-node.ts';
-import { type Call, callGethInNetwork } from './consensus.ts';
+import { type Call, callGethInNetwork } from './geth-rpc.ts';
 import { OUTSIDE, type Outside } from './outside.ts';
 
 export interface NetworkShape {

@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
-import type { NodeAgents } from './watchers.ts';
+import type { NodeAgents } from './node-agents.ts';
 
 const NAMESPACE = 'intrusion-detection';
 const LABELS = { 'app.kubernetes.io/name': 'aide' };

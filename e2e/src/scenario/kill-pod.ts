@@ -1,7 +1,7 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { processesOf } from './evidence.ts';
-import { isLocal } from './stage.ts';
+import { isLocal } from './shared-cluster.ts';
 
 interface Pod {
   metadata: { name: string; uid: string };

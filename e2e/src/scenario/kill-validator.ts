@@ -5,7 +5,7 @@ import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { callGeth } from './consensus.ts';
+import { callGeth } from './geth-rpc.ts';
 import { getPod, isReplaced, killPod } from './kill-pod.ts';
 import { longestGapBetween } from './roll-out.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { additionalNodes, layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
-import type { NodeAgents } from './watchers.ts';
+import type { NodeAgents } from './node-agents.ts';
 
 const EXAMPLE = join(REPOSITORY, 'examples', 'log-collector.yaml');
 const OFFICIAL = /otel\/opentelemetry-collector-contrib:\S+/;

@@ -5,7 +5,7 @@ import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { BREAK_GLASS } from './break-glass.ts';
-import { confirmDeletion } from './consent.ts';
+import { confirmDeletion } from './confirm-deletion.ts';
 
 const NAMESPACE = organizationNamespace('alpha');
 const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');

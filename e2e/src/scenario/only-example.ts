@@ -2,7 +2,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyExample, CONSORTIUM, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { confirmDeletion } from './consent.ts';
+import { confirmDeletion } from './confirm-deletion.ts';
 import { deleteNamespaces } from './lifecycle.ts';
 
 /** Removes other networks left by earlier scenarios, applies the example and waits until it is Ready. */

@@ -19,7 +19,7 @@ import { startSensors } from './intrusion-sensors.ts';
 import { startCollectors } from './log-collector.ts';
 import { DATABASE_NAMESPACE, databaseSpec, startPayloadDatabase } from './payload-database.ts';
 import { KUBE_NODES, MONITORING_NAMESPACE, type OrganizationFacts, type ProductionImages } from './production.ts';
-import { PROMETHEUS_KINDS } from './rules-kind.ts';
+import { PROMETHEUS_KINDS } from './prometheus-crds.ts';
 
 const TARGETS = [
   'operator',

@@ -4,7 +4,7 @@ import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { callGeth } from './consensus.ts';
+import { callGeth } from './geth-rpc.ts';
 
 interface PodState {
   readonly uid: string;

@@ -1,9 +1,9 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
-import { ALPHA, ALPHA_NAME, BRAVO, BRAVO_NAME, SEGMENT } from './managers.ts';
 import { DATABASE_HOST } from './payload-database.ts';
 import type { Prober } from './reach.ts';
+import { ALPHA, ALPHA_NAME, BRAVO, BRAVO_NAME, SEGMENT } from './tessera-nodes.ts';
 import { VAULT_NAMESPACE } from './vault.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
-import { callGeth } from './consensus.ts';
+import { callGeth } from './geth-rpc.ts';
 
 /** A Consortium with one hosted organization, in namespace `<name>-<organization>`. */
 export interface SmallNetwork {

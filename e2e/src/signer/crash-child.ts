@@ -4,7 +4,7 @@
  * Requests and responses use the IPC channel to the parent.
  */
 import { appendFileSync } from 'node:fs';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import type { Queries, Store, Transaction } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';

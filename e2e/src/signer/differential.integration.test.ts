@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { isDeepStrictEqual } from 'node:util';
-import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -20,7 +20,7 @@ import {
   testConfig,
   testSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { DIFFERENCES, type DifferenceId } from '@quorum-operator/tools/generate/method-differences.ts';
 import { OFFERED_METHODS } from '@quorum-operator/tools/generate/methods.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';

@@ -19,7 +19,7 @@ import {
   TestPki,
   testConfig,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type TestUser, TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
 import { hasPgBouncer, startPgBouncer } from '@quorum-operator/signer-sidecar/test/store/pgbouncer-fixture.ts';

@@ -13,7 +13,7 @@ import {
 } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -21,7 +21,7 @@ import {
   testConfig,
   testSigner,
   until,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type Network, sendKnownLoad } from '@quorum-operator/signer-sidecar/test/ledger/known-load-fixture.ts';
 import { silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { SealedChain } from '@quorum-operator/signer-sidecar/test/ledger/sealed-chain-fixture.ts';

@@ -5,7 +5,13 @@
 import { once } from 'node:events';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import {
+  CHAIN_ID,
+  post,
+  type Reply,
+  rpc,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Interface, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -6,7 +6,13 @@ import { once } from 'node:events';
 import { evmVersionOf } from '@quorum-operator/signer-sidecar/adapters/geth/evm-version.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import {
+  CHAIN_ID,
+  post,
+  type Reply,
+  rpc,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, toBeHex, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';

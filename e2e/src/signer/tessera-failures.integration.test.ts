@@ -7,9 +7,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
-import { peerTessera } from '@quorum-operator/signer-sidecar/server/companion/ask.ts';
-import { q2tRelay } from '@quorum-operator/signer-sidecar/server/companion/q2t-relay.ts';
-import { CHAIN_ID, post, type Reply, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { peerTessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
+import { q2tRelay } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/q2t-relay.ts';
+import {
+  CHAIN_ID,
+  post,
+  type Reply,
+  rpc,
+  until,
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LocalTessera } from '../goquorum/local-tessera.ts';

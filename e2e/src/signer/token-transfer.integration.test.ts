@@ -3,7 +3,7 @@
  * mined ERC-20 transfer.
  */
 import { readFileSync, rmSync } from 'node:fs';
-import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
   CHAIN_ID,
@@ -13,7 +13,7 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';

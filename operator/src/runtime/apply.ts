@@ -4,7 +4,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { type KubeObject, keyOf, keyString, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
 import { Additions } from './additions.ts';
-import { matchesDesired } from './holds.ts';
+import { matchesDesired } from './matches-desired.ts';
 import { OwnWrites } from './own-writes.ts';
 
 export interface ApplierOptions {

@@ -10,7 +10,7 @@ import type {
   TesseraObservation,
   TesseraPodObservation,
 } from '../../src/controllers/checklist/observations.ts';
-import type { Reading } from '../../src/domain/backup/looks.ts';
+import type { Reading } from '../../src/domain/backup/destination-checks.ts';
 import { JVM_OPTIONS } from '../../src/domain/tessera/jvm-options.ts';
 import { demoConsortium, hsmSigner, identities, organizations, quorumNode } from '../quorum-node/testing.ts';
 import { tesseraNode } from '../tessera-node/testing.ts';

@@ -2,7 +2,7 @@
  * Every error that a gateway client can receive. `message` states the problem, `data.action` the remedy, and
  * `data.reason` is a stable identifier for programs.
  */
-export * from './errors/behind.ts';
+export * from './errors/backends.ts';
 export * from './errors/methods.ts';
 export * from './errors/payloads.ts';
 export * from './errors/requests.ts';

@@ -1,7 +1,7 @@
 /** Reads and watches TLS files. When a Secret changes, the kubelet swaps the whole folder through a symlink. */
 import { type FSWatcher, readFileSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 
 export interface TlsFiles {

@@ -13,9 +13,9 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../test/gateway/door-fixture.ts';
+} from '../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '../programs/door.ts';
+import { type RunningGateway, startGateway } from '../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(2_718);

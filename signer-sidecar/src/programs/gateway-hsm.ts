@@ -1,7 +1,7 @@
 /** Starts a signing gateway's HSM processes, one per token, and exports their state as metrics. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import { type HsmRecords, type HsmTuning, startHsm } from '../adapters/hsm/client.ts';
 import { GoodPin } from '../adapters/hsm/good-pin.ts';

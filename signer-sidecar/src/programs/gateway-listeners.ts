@@ -1,5 +1,5 @@
 /** Builds a gateway's two TLS listeners: one for users, and one for the operator and monitoring. */
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import type { StatusPoller } from '../adapters/geth/status-poller.ts';
 import type { Metrics } from '../base/metrics.ts';
@@ -12,9 +12,9 @@ import { Tracing } from '../domain/tracing/tracing.ts';
 import { EvidenceCollector } from '../server/evidence/collector.ts';
 import { Authenticator } from '../server/gateway/authenticate.ts';
 import { Dispatcher } from '../server/gateway/dispatch.ts';
-import { Gateway } from '../server/gateway/door.ts';
 import type { DrainTimes } from '../server/gateway/drain.ts';
 import type { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
+import { Gateway } from '../server/gateway/gateway.ts';
 import { RestRouter } from '../server/gateway/rest.ts';
 import { OpsServer } from '../server/ops/server.ts';
 import type { Signing } from './gateway-signer.ts';

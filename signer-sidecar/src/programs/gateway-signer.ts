@@ -1,7 +1,7 @@
 /** Wires up the signing side of a gateway: database, tokens, policies, users, audit log and REST routes. */
 import { hostname, tmpdir } from 'node:os';
-import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
 import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import type { Logger } from 'pino';

@@ -1,7 +1,7 @@
 /** `load-database --config F`: loads a backup's dump into an empty Postgres or embedded database. */
 import { createReadStream, readFileSync } from 'node:fs';
 import { PGlite } from '@electric-sql/pglite';
-import { databaseSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { databaseSchema } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { z } from 'zod';
 import { migrate } from '../adapters/store/migrate.ts';
 import type { Queries } from '../adapters/store/store.ts';

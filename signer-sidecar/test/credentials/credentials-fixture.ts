@@ -21,7 +21,7 @@ import { makeTestToken, type TestToken } from '../token/softhsm-fixture.ts';
 export const TEST_PIN = '48151623';
 export const ISSUER = 'https://login.alpha.example';
 
-/** Uses few PBKDF2 iterations, for speed. door.integration.test.ts covers the production count. */
+/** Uses few PBKDF2 iterations, for speed. gateway.integration.test.ts covers the production count. */
 const quick: Partial<HsmTuning> = {
   restartFirstMs: 20,
   restartMaxMs: 100,

@@ -7,7 +7,7 @@ import {
   type TestPki,
   type TokenMaker,
   until,
-} from './door-fixture.ts';
+} from './gateway-fixture.ts';
 
 const PASSWORD = 'correct horse battery staple';
 

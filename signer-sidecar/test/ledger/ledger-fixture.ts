@@ -8,7 +8,7 @@ import { LedgerMetrics } from '../../src/domain/ledger/metrics.ts';
 import { Observer } from '../../src/domain/ledger/observer.ts';
 import type { ObserverOptions } from '../../src/domain/ledger/observer-parts.ts';
 import { LedgerStore } from '../../src/domain/ledger/store.ts';
-import { TestChain } from '../gateway/door-fixture.ts';
+import { TestChain } from '../gateway/gateway-fixture.ts';
 
 export const silent = pino({ level: 'silent' });
 

@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { PostgresClient } from '../../src/adapters/store/postgres-client.ts';

@@ -7,7 +7,7 @@ import type {
   DatabaseConfig,
   GatewayConfig,
   GatewayConfigInput,
-} from '@quorum-operator/common/contracts/door-config.ts';
+} from '@quorum-operator/common/contracts/gateway-config.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { until } from '@quorum-operator/common/test/programs/process.ts';
@@ -20,7 +20,7 @@ import {
   type TokenMaker,
   testConfig,
   tokenSigner,
-} from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { Endpoint } from './connections.ts';
 import { profilingFlags } from './profiling.ts';

@@ -1,6 +1,6 @@
 import type { Cluster, OpenOptions } from '@quorum-operator/common/test/programs/cluster.ts';
+import { existingCluster } from './existing.ts';
 import { findCluster } from './find.ts';
-import { existingCluster } from './given.ts';
 import { kindObstacle, openKind } from './kind.ts';
 import { localObstacle } from './local/cluster.ts';
 import { openLocal } from './local/provider.ts';

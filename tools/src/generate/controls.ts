@@ -1,7 +1,7 @@
 import type { Control } from '@quorum-operator/operator/controllers/checklist/control.ts';
 import { CONTROLS } from '@quorum-operator/operator/controllers/checklist/controls/index.ts';
-import { isCurrent, RELEASES, type Release } from '@quorum-operator/operator/controllers/checklist/patched.ts';
 import { RELAXED } from '@quorum-operator/operator/controllers/checklist/relaxed.ts';
+import { isCurrent, RELEASES, type Release } from '@quorum-operator/operator/controllers/checklist/releases.ts';
 import { code, table } from './reference.ts';
 
 const FRAMEWORK = '[GoQuorum security framework](https://docs.goquorum.consensys.io/concepts/security-framework)';

@@ -1,5 +1,5 @@
 /** Generates docs/reference/methods.md from the gateway's method list and scope rules. */
-import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
+import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import {
   isFilterMethod,
   isReadOnly,

@@ -10,10 +10,14 @@ import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/res
 import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { openCredentials } from '@quorum-operator/signer-sidecar/domain/credentials/open.ts';
-import { startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
-import { stateMetrics, tesseraMetrics, upMetric } from '@quorum-operator/signer-sidecar/server/companion/metrics.ts';
+import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
+import {
+  stateMetrics,
+  tesseraMetrics,
+  upMetric,
+} from '@quorum-operator/signer-sidecar/server/tessera-sidecar/metrics.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
-import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { pino } from 'pino';
 import type { Registry } from 'prom-client';
 import { beforeAll, describe, expect, test } from 'vitest';

@@ -12,15 +12,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/door.ts';
+import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
-import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { TestPki, testConfig, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { SealedChain } from '@quorum-operator/signer-sidecar/test/ledger/sealed-chain-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LocalNetwork } from '../goquorum/local-network.ts';
-import { accelerateRules } from './hastened.ts';
+import { accelerateRules } from './accelerate-rules.ts';
 import { ruleFile } from './rules.ts';
 
 const binary = process.env.GOQUORUM_BIN;

@@ -81,7 +81,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
         'tools/src/cluster/local/namespaces.integration.test.ts',
         'e2e/src/goquorum/faults.integration.test.ts',
         'operator/src/controllers/hsm-signer/build/postgres.integration.test.ts',
-        'signer-sidecar/src/domain/backup/prove.integration.test.ts',
+        'signer-sidecar/src/domain/backup/restore-test.integration.test.ts',
         'signer-sidecar/src/server/evidence/evidence.integration.test.ts',
       ],
     },

@@ -20,7 +20,7 @@ export const QUICK: readonly string[] = [
   'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',
   'e2e/src/signer/token-transfer.integration.test.ts',
   // The gateway's access control, the chart with its admission policies, and the compatibility promises.
-  'signer-sidecar/src/server/gateway/door.integration.test.ts',
+  'signer-sidecar/src/server/gateway/gateway.integration.test.ts',
   'e2e/src/chart/admission.api.test.ts',
   'e2e/src/chart/chart.integration.test.ts',
   'e2e/compatibility/*.test.ts',

@@ -16,7 +16,7 @@ import { encodeRlp } from 'ethers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ChainCopy, copyChain, evaluateRestoreTest, readCopy, unpackChain } from './chain.ts';
 import { BackupError } from './failure.ts';
-import { restoreTestFiles } from './trial-files.ts';
+import { restoreTestFiles } from './restore-test-files.ts';
 import { VolumeDestination } from './volume.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'backup-chain-'));

@@ -16,7 +16,7 @@ import { decodeRlp } from 'ethers';
 import { type ArchiveFile, readArchive, writeArchive } from './archive.ts';
 import { BackupError } from './failure.ts';
 import type { Manifest } from './manifest.ts';
-import { restoreTestFiles } from './trial-files.ts';
+import { restoreTestFiles } from './restore-test-files.ts';
 
 /** File name of the chain data archive, stored next to the main archive. */
 export const CHAIN_FILE = 'chain.tar.gz.age';

@@ -30,7 +30,7 @@ import {
 import { backupSelector } from '../../domain/backup/frame.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
-import { observeDestination } from '../checklist/observe/backup-looks.ts';
+import { observeDestination } from '../checklist/observe/destination-checks.ts';
 import { quorumBackupController } from './controller.ts';
 import { gather } from './gather.ts';
 

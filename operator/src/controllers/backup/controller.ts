@@ -31,7 +31,7 @@ import { gather, instanceOf } from './gather.ts';
 import type { BackupObservation, JobReading } from './observation.ts';
 import { type BackupPlan, backupTlsName, needsClientCertificate, planOf } from './plan.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
-import { removeRestoreTests, testSnapshot } from './snapshot-trial.ts';
+import { removeRestoreTests, testSnapshot } from './snapshot-restore-test.ts';
 import { recorded, status, verdict } from './status.ts';
 
 const CONCURRENCY = 2;

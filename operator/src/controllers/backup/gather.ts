@@ -9,9 +9,9 @@ import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts'
 import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/destination-check-job.ts';
+import { lastDestinationObservation } from '../../domain/backup/destination-checks.ts';
 import { backupSelector } from '../../domain/backup/frame.ts';
-import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/look-job.ts';
-import { lastDestinationObservation } from '../../domain/backup/looks.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
@@ -19,7 +19,7 @@ import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { podTrouble } from '../../domain/workload/pod.ts';
 import { isStuckWithOldSettings } from '../../domain/workload/stuck-job.ts';
 import { COPY_CONTAINER } from './build/job.ts';
-import { RESTORE_TEST_COMPONENT } from './build/snapshot-trial.ts';
+import { RESTORE_TEST_COMPONENT } from './build/snapshot-restore-test.ts';
 import type { BackupObservation, JobReading, SourceObject } from './observation.ts';
 import { type GeneratedObjectNames, isTransitionGenesis, type WantedObject, wantedObjects } from './sources.ts';
 

@@ -6,7 +6,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ResourceRequirements, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import type { DestinationObservation } from '../../domain/backup/looks.ts';
+import type { DestinationObservation } from '../../domain/backup/destination-checks.ts';
 
 /** All inputs to the decisions about one QuorumBackup, as read by `gather`. */
 export interface BackupObservation {

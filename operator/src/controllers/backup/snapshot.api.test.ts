@@ -25,7 +25,7 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { getCondition } from '../../runtime/conditions.ts';
-import { restoreTestName } from './build/snapshot-trial.ts';
+import { restoreTestName } from './build/snapshot-restore-test.ts';
 import { quorumBackupController } from './controller.ts';
 import { backupName } from './decide.ts';
 import type { VolumeSnapshot } from './observation.ts';

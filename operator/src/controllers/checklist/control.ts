@@ -1,5 +1,5 @@
 import type { ScopeKind, VerdictName } from '@quorum-operator/common/api/checklist-report.ts';
-import type { Reading } from '../../domain/backup/looks.ts';
+import type { Reading } from '../../domain/backup/destination-checks.ts';
 import type { Observations, SubjectOf } from './observations.ts';
 import type { Requirement } from './relaxed.ts';
 

@@ -40,10 +40,10 @@ import type {
 } from './observations.ts';
 import { Enforcement } from './observe/enforcement.ts';
 import { observe } from './observe/gather.ts';
-import { IngressProbe } from './observe/outsider.ts';
-import { refreshPods } from './observe/pods-again.ts';
-import { ProbeResults } from './observe/reaches.ts';
+import { IngressProbe } from './observe/ingress-probe.ts';
+import { ProbeResults } from './observe/probe-results.ts';
 import { Readings } from './observe/readings.ts';
+import { refreshPods } from './observe/refresh-pods.ts';
 import { ChecklistRejections } from './rejections.ts';
 import {
   expandMergedRows,

@@ -1,6 +1,6 @@
 import { identityOfPublicKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { describe, expect, it } from 'vitest';
-import { injectedFaults, injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectedFaults, injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate, type Row } from './evaluate.ts';

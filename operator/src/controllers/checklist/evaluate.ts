@@ -1,5 +1,5 @@
 import type { ScopeKind } from '@quorum-operator/common/api/checklist-report.ts';
-import type { Reading } from '../../domain/backup/looks.ts';
+import type { Reading } from '../../domain/backup/destination-checks.ts';
 import { type Control, fail, MAX_AGE, type Verdict, withAgeLimit } from './control.ts';
 import { CONTROLS } from './controls/index.ts';
 import { documentsOf } from './documents.ts';

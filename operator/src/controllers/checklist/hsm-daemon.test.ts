@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { passingObservations } from '../../../test/checklist/testing.ts';
 import { read } from './control.ts';
 import { hardenedPod } from './controls/host-hardened.ts';

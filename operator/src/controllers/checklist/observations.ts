@@ -2,10 +2,10 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import type { StoreFindings } from '@quorum-operator/common/contracts/backup-look.ts';
+import type { StoreFindings } from '@quorum-operator/common/contracts/backup-store-check.ts';
 import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import type { Reading } from '../../domain/backup/looks.ts';
+import type { Reading } from '../../domain/backup/destination-checks.ts';
 
 /**
  * A resource without its status. Observations are compared with the spec, and no verdict may depend on a status that

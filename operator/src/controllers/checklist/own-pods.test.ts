@@ -1,6 +1,6 @@
 /** Tests that pod controls cover every pod of a Tessera, and of a signer with its own pods. */
 import { describe, expect, it } from 'vitest';
-import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';

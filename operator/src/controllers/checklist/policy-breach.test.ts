@@ -11,8 +11,8 @@ import { Checklist } from './controller.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';
 import type { Observations } from './observations.ts';
-import { IngressProbe } from './observe/outsider.ts';
-import { withPods } from './observe/reaches.ts';
+import { IngressProbe } from './observe/ingress-probe.ts';
+import { withPods } from './observe/probe-results.ts';
 import { reportOf, withPending } from './report.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate, type Row } from './evaluate.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate } from './evaluate.ts';
 import { Readings } from './observe/readings.ts';
-import { findRelease, isCurrent, RELEASES } from './patched.ts';
+import { findRelease, isCurrent, RELEASES } from './releases.ts';
 import {
   expandMergedRows,
   hasSameVerdicts,

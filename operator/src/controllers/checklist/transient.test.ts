@@ -1,6 +1,6 @@
 /** Tests that missing observations of a restarting pod change no verdict, while observed faults do. */
 import { describe, expect, it } from 'vitest';
-import { injectFault } from '../../../test/checklist/broken-testing.ts';
+import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate } from './evaluate.ts';
 import { reportOf, verdictChanges, withPending } from './report.ts';

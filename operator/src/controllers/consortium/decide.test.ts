@@ -12,8 +12,8 @@ import {
 import { headline } from '../../domain/reasons/consortium.ts';
 import { decide } from './decide.ts';
 import { genesisData, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
+import { parseGenesisValidators } from './genesis-validators.ts';
 import type { Observation } from './observation.ts';
-import { parseGenesisValidators } from './seats.ts';
 
 function knownGenesis(observation: Observation): KnownGenesis {
   const genesis = resolveGenesis(observation);

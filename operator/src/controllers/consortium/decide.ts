@@ -2,8 +2,8 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { certificatesOf } from '../../domain/pki/inspect.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import { type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
+import { validatorName } from './genesis-validators.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
-import { validatorName } from './seats.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
 /** One step that creates an object which is never overwritten, or discards an unused genesis. */

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { consortium } from '../../../test/consortium/testing.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { bundle, caState } from '../../domain/pki/authority.ts';
+import { bundle, caState } from '../../domain/pki/ca.ts';
 import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
 import { gatherRotation } from './gather-rotation.ts';
 

@@ -21,12 +21,12 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/claims.ts';
 import { storedDirectory } from '../../domain/directory/directory.ts';
-import type { OperatorCa } from '../../domain/pki/operator-authority.ts';
+import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { gatherCertManagerCa } from './cert-manager.ts';
 import { gatherRotation } from './gather-rotation.ts';
-import { gatherCertManagerCa } from './managed.ts';
+import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './genesis-validators.ts';
 import type { ImportSource, Observation, ObservedNode, ObservedOrganization, SecretState } from './observation.ts';
-import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './seats.ts';
 
 export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 

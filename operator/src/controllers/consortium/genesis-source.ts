@@ -5,8 +5,13 @@ import { withForks } from '../../domain/consensus/forks.ts';
 import type { SettingsFrom } from '../../domain/consensus/import-settings.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
+import {
+  GENESIS_VALIDATORS_KEY,
+  type GenesisValidators,
+  renderGenesisValidators,
+  validatorName,
+} from './genesis-validators.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
-import { GENESIS_VALIDATORS_KEY, type GenesisValidators, renderGenesisValidators, validatorName } from './seats.ts';
 
 /** The resolved genesis of a network, created or imported. */
 export interface KnownGenesis {

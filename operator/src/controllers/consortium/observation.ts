@@ -4,11 +4,11 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import type { CaState } from '../../domain/pki/authority.ts';
+import type { CaState } from '../../domain/pki/ca.ts';
 import type { IssuerRef } from '../../domain/pki/cert-manager/issuer.ts';
-import type { OperatorCa } from '../../domain/pki/operator-authority.ts';
+import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import type { ClusterDns } from '../../domain/workload/dns.ts';
-import type { GenesisValidators } from './seats.ts';
+import type { GenesisValidators } from './genesis-validators.ts';
 import type { VoteState } from './validators/controller.ts';
 
 /** State of a Secret that holds a key. `value` is public data, never the private key. */

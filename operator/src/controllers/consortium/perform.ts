@@ -8,7 +8,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
 import { CA_DAYS } from '../../domain/pki/rotate.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
-import { caSecret } from './build/authority-secret.ts';
+import { caSecret } from './build/ca-secret.ts';
 import { genesisConfigMap } from './build/genesis-config-map.ts';
 import type { Decision, Step } from './decide.ts';
 import { genesisData } from './genesis-source.ts';

@@ -16,7 +16,7 @@ import { Informers } from '../../domain/informers.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { ensureCertificate } from '../../domain/pki/certificate.ts';
 import { certificatesOf, inspect, issuedBy } from '../../domain/pki/inspect.ts';
-import { ensureOperatorCa } from '../../domain/pki/operator-authority.ts';
+import { ensureOperatorCa } from '../../domain/pki/operator-ca.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { Applier } from '../../runtime/apply.ts';

@@ -4,7 +4,7 @@ import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, headline, reasons } from '../../domain/reasons/consortium.ts';
-import { VALIDATORS_AGREED } from '../../domain/voting/words.ts';
+import { VALIDATORS_AGREED } from '../../domain/voting/messages.ts';
 import {
   getCondition,
   isTrue,
@@ -13,8 +13,8 @@ import {
   setCondition,
   type Verdict,
 } from '../../runtime/conditions.ts';
-import { expiringCas, notYetValidCas, remoteCaExpiries } from './authority-ends.ts';
 import { BREAK_GLASS } from './break-glass.ts';
+import { expiringCas, notYetValidCas, remoteCaExpiries } from './ca-validity.ts';
 import { type Decision, sharedCaProblem } from './decide.ts';
 import {
   failed,

@@ -1,4 +1,4 @@
-import { bundle, stableTrustBundle, trustBundle } from '../../domain/pki/authority.ts';
+import { bundle, stableTrustBundle, trustBundle } from '../../domain/pki/ca.ts';
 import type { Observation, ObservedOrganization } from './observation.ts';
 
 /**

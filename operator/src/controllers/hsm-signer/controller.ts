@@ -17,7 +17,7 @@ import {
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
-import { GatewayPolicyWatch } from './door-policies.ts';
+import { GatewayPolicyWatch } from './gateway-policies.ts';
 import { reconcileSigner } from './reconcile.ts';
 
 const CONCURRENCY = 4;

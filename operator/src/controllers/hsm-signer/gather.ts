@@ -9,8 +9,8 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
-import { type UserCertificate, userCertificate } from '../../domain/pki/given.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { type UserCertificate, userCertificate } from '../../domain/pki/user-certificate.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
 import { isStuckWithOldSettings, jobTrouble, lastTerminationMessage } from '../../domain/workload/stuck-job.ts';

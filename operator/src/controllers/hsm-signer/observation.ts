@@ -1,14 +1,14 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Deployment, Job, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
-import type { UserCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
+import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import type { GatewayPolicies } from './policies.ts';
 import { PIN_KEYS, type PinKey, type PinReading, type TokenReading } from './readings.ts';
 import { replacementPending } from './replacement.ts';

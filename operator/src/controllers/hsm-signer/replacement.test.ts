@@ -1,5 +1,5 @@
 import { hsmSignerSpec, hsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { parseGatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import { parseGatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { tokenConfigSchema } from '@quorum-operator/common/contracts/token-config.ts';
 import { LOGINS_NOT_SEPARATED, REPLACEMENT_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import type { SerialChange, TokenFile } from '@quorum-operator/common/contracts/token-file.ts';

@@ -19,7 +19,7 @@ import { allNodes } from '../../domain/directory/directory.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
 import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { peersConfigMap } from '../../domain/gateway/peers.ts';
-import { type IssuingCa, issuingCa } from '../../domain/pki/authority.ts';
+import { type IssuingCa, issuingCa } from '../../domain/pki/ca.ts';
 import { CaMissingError, type EnsuredCertificate, ensureCertificate } from '../../domain/pki/certificate.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
@@ -38,7 +38,7 @@ import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './bui
 import { exposedByService } from './exposure.ts';
 import { isDeclaredValidator, type KeptTemplate, type NodeObservation, podSettingsOf } from './observation.ts';
 import { accessOf, embeddedDatabaseClaim, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
-import { certificateSecretOf, deployedTesseras, tesserasInUse } from './transaction-manager.ts';
+import { certificateSecretOf, deployedTesseras, tesserasInUse } from './tessera-connection.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 

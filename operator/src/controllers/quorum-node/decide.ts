@@ -11,7 +11,7 @@ import { adoptedDataValid, genesisExists, genesisFinal, genesisRunnable } from '
 import { externalEndpoint } from './exposure.ts';
 import { type Finding, type Policy, stalled, waiting } from './finding.ts';
 import { gethImage, isDeclaredValidator, type NodeObservation } from './observation.ts';
-import { tesseraIn } from './transaction-manager.ts';
+import { tesseraIn } from './tessera-connection.ts';
 
 export type { Finding, Policy };
 export { adoptedDataValid, genesisExists };

@@ -17,18 +17,18 @@ import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { gatewaysOf, readDirectory, readGenesis } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
-import type { GatewayReading } from '../../domain/gateway-client/door-watch.ts';
+import type { GatewayReading } from '../../domain/gateway-client/gateway-watch.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
-import { cordonedKubeNode } from '../../domain/rollout/machines.ts';
-import { nodesOf } from '../../domain/rollout/others.ts';
+import { cordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
+import { nodesOf } from '../../domain/rollout/other-nodes.ts';
 import { type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 import { isDeclaredValidator } from './observation.ts';
 import { otherNodes } from './rollout/other-nodes.ts';
-import { tesseraIn } from './transaction-manager.ts';
+import { tesseraIn } from './tessera-connection.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { gatewayConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { gatewayConfigSchema } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { BuiltIn, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';

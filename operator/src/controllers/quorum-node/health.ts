@@ -1,7 +1,7 @@
 import { blockAge, freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { timingInForce } from '../../domain/consensus/timing-in-force.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
-import { gethStartedAt } from '../../domain/rollout/others.ts';
+import { gethStartedAt } from '../../domain/rollout/other-nodes.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
 

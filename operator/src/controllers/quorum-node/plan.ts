@@ -15,7 +15,7 @@ import type { NodeAccess } from './build/network-policy.ts';
 import type { PodPlan } from './build/stateful-set.ts';
 import { externalEndpoint } from './exposure.ts';
 import { gethImage, inPodSigner, type NodeObservation } from './observation.ts';
-import { certificateSecretOf, tesseraEndpointOf, tesserasInUse } from './transaction-manager.ts';
+import { certificateSecretOf, tesseraEndpointOf, tesserasInUse } from './tessera-connection.ts';
 
 /** Names the PVC that holds the signer's embedded database on a node. */
 export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;

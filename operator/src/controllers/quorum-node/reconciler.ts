@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { GATEWAY_CONFIG_LABEL } from '../../domain/gateway/config.ts';
 import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
-import { type GatewayReading, GatewayWatch, POLL_MS } from '../../domain/gateway-client/door-watch.ts';
+import { type GatewayReading, GatewayWatch, POLL_MS } from '../../domain/gateway-client/gateway-watch.ts';
 import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
@@ -40,14 +40,14 @@ import { decide, type Finding } from './decide.ts';
 import { Deletion } from './deletion.ts';
 import { copyRequest, gather } from './gather.ts';
 import { IntegrityWatch, integrityConditions, newIntegrityFailures } from './health-integrity.ts';
-import { secondsUntilReport } from './momentary.ts';
 import { type NodeObservation, waitsForTurn } from './observation.ts';
-import { PeerConnector } from './peer-reminder.ts';
+import { PeerConnector } from './peer-connector.ts';
+import { secondsUntilReport } from './report-delay.ts';
 import { Rollouts } from './rollout/rollouts.ts';
 import { Stops } from './rollout/stops.ts';
-import { ValidatorMembership, voteRequeueSeconds } from './seat.ts';
 import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
 import { TesseraHold } from './tessera-hold.ts';
+import { ValidatorMembership, voteRequeueSeconds } from './validator-membership.ts';
 
 /** Requeue delays by state, in seconds. */
 const REQUEUE_SECONDS = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;

@@ -1,6 +1,6 @@
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { type Decision, SMALLEST_TOLERANT_SET } from '../../domain/voting/decide.ts';
-import { progressText } from '../../domain/voting/words.ts';
+import { progressText } from '../../domain/voting/messages.ts';
 
 /**
  * Annotation that confirms a removal. The node's name allows a set below four validators, and `force` skips the vote.

@@ -2,7 +2,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { gethRuns } from '../../domain/rollout/others.ts';
+import { gethRuns } from '../../domain/rollout/other-nodes.ts';
 import { ENDPOINT_PROPAGATION_MS } from '../../domain/rollout/paired-stops.ts';
 import type { TesseraOutages } from '../../domain/rollout/tessera-outages.ts';
 import type { TesseraRef } from '../../domain/tessera/node-link.ts';
@@ -14,7 +14,7 @@ import { HOLD_FILE, WAIT_FOR_TESSERA } from './build/geth-containers.ts';
 import type { Finding } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { pausedBy } from './rollout/rollouts.ts';
-import { tesseraIn } from './transaction-manager.ts';
+import { tesseraIn } from './tessera-connection.ts';
 
 type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 

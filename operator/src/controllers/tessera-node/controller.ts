@@ -14,7 +14,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { onCordonedKubeNode } from '../../domain/rollout/machines.ts';
+import { onCordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import { Controller } from '../../runtime/controller.ts';
 import { BY_CONSORTIUM, tesserasOf } from './gather.ts';

@@ -7,7 +7,7 @@ import type { Finding, Policy } from './finding.ts';
 import { stalled, waiting } from './finding.ts';
 import { rotationRequest } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
-import { organizationNamespaceOf } from './place.ts';
+import { organizationNamespaceOf } from './organization-namespace.ts';
 
 /** Returns a key's public key as recorded in the status. A status from an older release has only `publicKeys`. */
 function recordedKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {

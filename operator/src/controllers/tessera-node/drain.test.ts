@@ -6,9 +6,9 @@ import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { RolloutLock } from '../../domain/workload/rollout-lock.ts';
 import { withSurge } from './build/stateful-set.ts';
 import { drain } from './drain.ts';
-import { observeOtherTesseras, type Workload } from './elsewhere.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';
 import type { TesseraObservation } from './observation.ts';
+import { observeOtherTesseras, type Workload } from './other-tesseras.ts';
 import { turnIsOver } from './rollout.ts';
 
 type State = 'ready' | 'starting' | 'pending';

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { NOW } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { type Baseline, nextBaseline } from './baseline.ts';
-import { observeOtherTesseras } from './elsewhere.ts';
 import { failedImages, type OtherTessera } from './failed-images.ts';
+import { observeOtherTesseras } from './other-tesseras.ts';
 import { turnIsOver } from './rollout.ts';
 
 const OLD = 'sidecar:1';

@@ -13,20 +13,20 @@ import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-op
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../domain/directory/directory.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { stableTrustBundle } from '../../domain/pki/authority.ts';
-import { cordonedKubeNode } from '../../domain/rollout/machines.ts';
+import { stableTrustBundle } from '../../domain/pki/ca.ts';
+import { cordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { knownUrl } from '../../domain/tessera/frame.ts';
 import { readKeys, readSecret, readSigners } from '../../domain/tessera/gather-keys.ts';
 import { containersOf, isServing, podsOf } from '../../domain/tessera/pod-state.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { membershipFinding } from '../../domain/workload/membership.ts';
 import type { StoreReader } from '../../runtime/store.ts';
-import { observeOtherTesseras, type Workload } from './elsewhere.ts';
 import { inClusterAliases } from './exposure.ts';
 import { readDatabase } from './gather-database.ts';
-import { readNodesCa } from './nodes-authority.ts';
+import { readNodesCa } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
-import { organizationNamespaceOf } from './place.ts';
+import { organizationNamespaceOf } from './organization-namespace.ts';
+import { observeOtherTesseras, type Workload } from './other-tesseras.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
 import { tesseraKeysConfigSchema } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import { goldenDiff } from '@quorum-operator/common/test/golden-diff.ts';
 import { describe, expect, it } from 'vitest';
 import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
@@ -22,9 +22,9 @@ import { THIRD_PARTY_SOCKET } from './build/paths.ts';
 import { tesseraService } from './build/service.ts';
 import { tesseraStatefulSet } from './build/stateful-set.ts';
 import { MEMBERS_PASSWORD, tesseraConfig } from './build/tessera-config.ts';
+import { tesseraConfigSchema } from './config-schema.ts';
 import { decide } from './decide.ts';
 import { externalServiceOf } from './external-service.ts';
-import { tesseraConfigSchema } from './fields.ts';
 import type { TesseraObservation } from './observation.ts';
 import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
 

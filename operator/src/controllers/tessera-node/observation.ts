@@ -3,9 +3,9 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import type { UserCertificate } from '../../domain/pki/given.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { RotationView } from '../../domain/pki/rotation.ts';
+import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import type { KeyReading, SignerReading } from '../../domain/tessera/gather-keys.ts';
 
 /** All inputs to the decisions about one TesseraNode, as read by `gather`. */

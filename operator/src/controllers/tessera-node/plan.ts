@@ -26,9 +26,9 @@ import { forgottenKeys } from './decide-keys.ts';
 import { externalEndpoint } from './exposure.ts';
 import { keysAtStart } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
+import { organizationNamespaceOf } from './organization-namespace.ts';
 import type { PayloadAccess } from './payloads.ts';
-import { peerCas } from './peer-authorities.ts';
-import { organizationNamespaceOf } from './place.ts';
+import { peerCas } from './peer-cas.ts';
 
 export function frameOf(
   observation: Pick<TesseraObservation, 'tessera' | 'externalService' | 'operator'>,

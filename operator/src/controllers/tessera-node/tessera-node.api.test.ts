@@ -26,7 +26,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { ROTATE_ANNOTATION } from '../../domain/pki/authority.ts';
+import { ROTATE_ANNOTATION } from '../../domain/pki/ca.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { publicKeyOf } from '../../domain/tessera/keys.ts';

@@ -6,7 +6,7 @@ import { backupMetrics } from '../../controllers/backup/metrics.ts';
 import type { BackupObservation, JobReading } from '../../controllers/backup/observation.ts';
 import { planOf } from '../../controllers/backup/plan.ts';
 import { recorded, status } from '../../controllers/backup/status.ts';
-import { destinationCheckJob } from './look-job.ts';
+import { destinationCheckJob } from './destination-check-job.ts';
 import { retentionEvent } from './retention.ts';
 
 const now = new Date('2026-03-10T12:00:00Z');

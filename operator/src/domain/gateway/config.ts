@@ -1,5 +1,5 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';

@@ -2,7 +2,7 @@
 
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { EffectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { COMPRESSED_GENESIS_KEY, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';

@@ -3,7 +3,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { audience, objectNames } from '@quorum-operator/common/base/names.ts';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';

@@ -5,7 +5,7 @@ import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
-import { bundle, caState, issuingCa } from '../pki/authority.ts';
+import { bundle, caState, issuingCa } from '../pki/ca.ts';
 import { type CertificateDeps, ensureCertificate } from '../pki/certificate.ts';
 import { manifest } from '../workload/manifest.ts';
 

@@ -14,7 +14,7 @@ import {
 } from './certificate.ts';
 import { inspect, isValidPair } from './inspect.ts';
 import { certificateMetrics } from './metrics.ts';
-import { ensureOperatorCa, type OperatorCaDeps } from './operator-authority.ts';
+import { ensureOperatorCa, type OperatorCaDeps } from './operator-ca.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
 
 const start = new Date('2026-03-01T00:00:00Z');

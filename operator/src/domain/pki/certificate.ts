@@ -4,7 +4,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { manifest } from '../workload/manifest.ts';
-import { type IssuingCa, issuingCa } from './authority.ts';
+import { type IssuingCa, issuingCa } from './ca.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
 import { type IssuerRef, issuerOf } from './cert-manager/issuer.ts';
 import {
@@ -15,7 +15,7 @@ import {
   needsRenewal,
   rememberValidPair,
 } from './inspect.ts';
-import { lifetimeDays } from './life.ts';
+import { lifetimeDays } from './lifetime.ts';
 import {
   CaMissingError,
   CaUnusableError,

@@ -2,11 +2,11 @@ import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/for
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type CertificateView, certificatesValid } from './condition.ts';
-import { type UserCertificate, userCertificate } from './given.ts';
-import { LIFETIME_ANNOTATION } from './life.ts';
+import { LIFETIME_ANNOTATION } from './lifetime.ts';
 import type { EnsuredCertificate } from './request.ts';
 import { secretData } from './secrets.ts';
 import { certificateStatuses } from './status.ts';
+import { type UserCertificate, userCertificate } from './user-certificate.ts';
 
 const now = new Date('2026-03-01T00:00:00Z');
 const day = 86_400_000;

@@ -1,9 +1,9 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
-import type { UserCertificate } from './given.ts';
-import { requestedLifetime } from './life.ts';
+import { requestedLifetime } from './lifetime.ts';
 import type { EnsuredCertificate } from './request.ts';
 import { type CertificateStatus, certificateEntries } from './status.ts';
+import type { UserCertificate } from './user-certificate.ts';
 
 /** Reasons of condition CertificatesValid, shared by all kinds. */
 export const certificateReasons = {

@@ -6,15 +6,15 @@ import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/for
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
-import { caState } from './authority.ts';
+import { caState } from './ca.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
 import { certificatesValid } from './condition.ts';
-import { userCertificate } from './given.ts';
 import { inspect } from './inspect.ts';
-import { ensureOperatorCa } from './operator-authority.ts';
+import { ensureOperatorCa } from './operator-ca.ts';
 import { takeRotationStep } from './rotate.ts';
 import { decideRotation, type RotationView } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';
+import { userCertificate } from './user-certificate.ts';
 
 const now = new Date();
 const fast = new Date(now.getTime() + 30.5 * 86_400_000);

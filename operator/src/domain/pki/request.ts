@@ -4,7 +4,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
-import type { IssuingCa } from './authority.ts';
+import type { IssuingCa } from './ca.ts';
 import { type CertificateFields, certificatesOf, renewalTime, shortFingerprint } from './inspect.ts';
 
 /** Annotation on a QuorumNode, TesseraNode or HsmSigner. Any new value reissues its certificates. */

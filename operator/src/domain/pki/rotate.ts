@@ -4,7 +4,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
-import { type CaChange, caPatch } from './authority.ts';
+import { type CaChange, caPatch } from './ca.ts';
 import type { RotationDecision } from './rotation.ts';
 
 /** Lifetime of a CA: ten years. */

@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type TLSSocket } from 'node:tls';
 import { type Ca, createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { type CaState, caPatch, caState, issuingCa, stableTrustBundle } from './authority.ts';
+import { type CaState, caPatch, caState, issuingCa, stableTrustBundle } from './ca.ts';
 import { certificatesOf, shortFingerprint } from './inspect.ts';
 import { decideRotation, type RotationDecision, type RotationView } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';

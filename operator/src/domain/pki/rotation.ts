@@ -1,6 +1,6 @@
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
-import type { CaState } from './authority.ts';
 import { needsBackdating } from './backdate.ts';
+import type { CaState } from './ca.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
 
 /** Inputs of a CA rotation decision. */

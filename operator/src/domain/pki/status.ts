@@ -1,5 +1,5 @@
-import type { UserCertificate } from './given.ts';
 import type { EnsuredCertificate } from './request.ts';
+import type { UserCertificate } from './user-certificate.ts';
 
 /** An entry of `status.certificates`. */
 export interface CertificateStatus {

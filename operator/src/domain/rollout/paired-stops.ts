@@ -8,7 +8,7 @@ import type { ControllerDeps } from '../deps.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../tessera/node-link.ts';
 import { isRestarting, podsOf } from '../tessera/pod-state.ts';
 import { podIsReady, podName, readySince } from '../workload/pod.ts';
-import { gethLastAttemptAt, nodesOf } from './others.ts';
+import { gethLastAttemptAt, nodesOf } from './other-nodes.ts';
 import { TesseraOutages } from './tessera-outages.ts';
 
 /** Time for the caches to show a pod's deletion and then its successor. */

@@ -1,5 +1,9 @@
+import {
+  isProposerOrderSettled,
+  isProposerOrderStable,
+  roundOf,
+} from '@quorum-operator/common/ethereum/proposer-order.ts';
 import { faultTolerance } from '@quorum-operator/common/ethereum/quorum.ts';
-import { isProposerOrderSettled, isProposerOrderStable, roundOf } from '@quorum-operator/common/ethereum/turns.ts';
 import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
 
 type Gateways = Pick<GatewayClient, 'consensus'>;

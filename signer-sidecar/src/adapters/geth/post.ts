@@ -2,7 +2,7 @@ import { isAscii } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { Dispatcher } from 'undici';
 import { Spool } from '../../base/spool.ts';
-import type { Meter, MeteredRead } from './answer-budget.ts';
+import type { Meter, MeteredRead } from './response-budget.ts';
 
 const HEADERS = ['content-type', 'application/json'];
 

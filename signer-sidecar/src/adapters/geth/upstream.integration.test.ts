@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { KnownNode, Nodes } from '../../domain/forward/nodes.ts';
-import { MAX_RESPONSE_BYTES } from './answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from './response-budget.ts';
 import { Upstream } from './upstream.ts';
 
 const PIECE = Buffer.alloc(1024 * 1024, '0');

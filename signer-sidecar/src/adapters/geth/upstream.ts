@@ -12,11 +12,11 @@ import {
   upstreamUnavailable,
 } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
-import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from './answer-budget.ts';
 import { type BlockReceipt, readBlockReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
 import { adviceOn } from './node-advice.ts';
 import { postJson } from './post.ts';
+import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from './response-budget.ts';
 import { isScan, ScanQueue } from './scan-queue.ts';
 
 /**

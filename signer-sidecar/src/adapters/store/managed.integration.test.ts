@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { until } from '../../../test/gateway/door-fixture.ts';
+import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { hasPgBouncer, startPgBouncer, type TestPgBouncer } from '../../../test/store/pgbouncer-fixture.ts';
 import { type PasswordLogin, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { dumpStore } from '../../domain/backup/store-dump.ts';

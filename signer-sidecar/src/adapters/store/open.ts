@@ -1,4 +1,4 @@
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import { EmbeddedStore } from './embedded.ts';
 import { PostgresStore } from './postgres.ts';

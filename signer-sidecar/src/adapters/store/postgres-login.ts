@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type pg from 'pg';
 import { readPasswordFile } from '../../base/password-file.ts';
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/door-fixture.ts';
+import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from './postgres.ts';
 import { type Queries, StoreUnavailableError } from './store.ts';

@@ -1,7 +1,7 @@
 /** Client for the Q2T API of the node's Tessera, the only place that private payloads are sent to. */
 import { timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { TesseraConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { buildConnector, type Dispatcher, Pool } from 'undici';
 import {
   invalidParams,
@@ -10,7 +10,7 @@ import {
   privacyUnavailable,
   RpcError,
 } from '../../base/errors.ts';
-import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/response-budget.ts';
 import { readDefaultSender } from './default-sender.ts';
 
 const TIMEOUT_MS = 10_000;

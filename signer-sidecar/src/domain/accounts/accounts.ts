@@ -1,5 +1,5 @@
 /** The signer's accounts. Each is identified by its address and bound to one HSM key and one chain. */
-import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
 

@@ -1,5 +1,5 @@
 /** Special handling of accounts whose key was imported. */
-import type { SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';

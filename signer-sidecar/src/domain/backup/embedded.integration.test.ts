@@ -14,14 +14,14 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
-import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/companion-config.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import { bytes } from '@quorum-operator/common/formats/backup/archive.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { pino } from 'pino';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { databaseFile } from '../../server/companion/database-file.ts';
-import { startTesseraSidecar, type TesseraSidecar } from '../../server/companion/server.ts';
+import { databaseFile } from '../../server/tessera-sidecar/database-file.ts';
+import { startTesseraSidecar, type TesseraSidecar } from '../../server/tessera-sidecar/server.ts';
 import { backupFiles } from './sources.ts';
 
 /** Path of H2's jar. Java must be installed too. */

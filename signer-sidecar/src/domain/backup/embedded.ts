@@ -17,7 +17,7 @@ import { createGunzip } from 'node:zlib';
 import { bytes, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
 import { BackupError, outOfMemory } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
-import { restoreTestFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
+import { restoreTestFiles } from '@quorum-operator/common/formats/backup/restore-test-files.ts';
 import { linesOf } from './lines.ts';
 
 /** H2's output: the whole database as SQL. */

@@ -13,7 +13,7 @@ import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { runBackup } from '../../programs/backup.ts';
-import { inspectDestination } from '../../programs/backup-look.ts';
+import { inspectDestination } from '../../programs/backup-destination-check.ts';
 
 type Action = 'GET' | 'PUT' | 'DELETE' | 'LIST';
 

@@ -17,8 +17,8 @@ import { AccessDeniedError, BackupError, type Outcome } from '@quorum-operator/c
 import { MANIFEST_FILE, type Manifest, VERIFIED_FILE } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { evaluateDatabase, unpackDatabases } from './embedded.ts';
-import { testRestore } from './prove.ts';
 import { prune } from './prune.ts';
+import { testRestore } from './restore-test.ts';
 import { backupFiles, waitForGateways } from './sources.ts';
 
 const IDENTITY = 'identity';

@@ -8,7 +8,7 @@ import {
   type TokenRole,
 } from '@quorum-operator/common/contracts/signer-check.ts';
 import { softHsmConfigFile, unpackSoftHsm, writeSoftHsmConfig } from '../../adapters/hsm/softhsm.ts';
-import { evaluateLibraries, evaluateSeparationWithoutKeys, loadAdvice, selectToken } from './judgements.ts';
+import { evaluateLibraries, evaluateSeparationWithoutKeys, loadAdvice, selectToken } from './evaluations.ts';
 import { type CheckTimes, loadModule } from './load-step.ts';
 import { type Emit, stepsOf, type TokenName } from './probe-messages.ts';
 import { runProbeProcess, traceLibraries } from './probe-process.ts';

@@ -8,7 +8,7 @@ import { findPrivateKey, generateKey, readKey } from '../../adapters/hsm/keys.ts
 import { findSealingKey, generateSealingKey, unwrap } from '../../adapters/hsm/sealing-key.ts';
 import { finishSignature } from '../../adapters/hsm/signature.ts';
 import { exposedKeys, SEPARATION_REMEDY } from '../token/separation.ts';
-import { evaluateAttributes, evaluateLatency } from './judgements.ts';
+import { evaluateAttributes, evaluateLatency } from './evaluations.ts';
 import { messageOf, type Steps } from './probe-messages.ts';
 import { KeyStoredError, withTemporaryKeys } from './temporary-keys.ts';
 

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { searchBytes, searchFiles, searchProcesses } from '../../../test/credentials/canary-fixture.ts';
-import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 

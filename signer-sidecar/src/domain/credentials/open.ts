@@ -1,6 +1,6 @@
 /** Wires up the services that unlock the account token for users. */
 
-import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import { Counter } from 'prom-client';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';

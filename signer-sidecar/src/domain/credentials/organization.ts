@@ -26,11 +26,11 @@ import type { Caller } from '../../base/caller.ts';
 import type { Identity } from '../../base/identity.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { WrongPasswordCache } from './known-wrong.ts';
 import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
 import { credentialRows, findUser, findWrap, lockOrganization, putCredential, replaceWrap } from './rows.ts';
 import { deleteOutdatedSessions, findSession } from './session-rows.ts';
 import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './throttle.ts';
+import { WrongPasswordCache } from './wrong-password-cache.ts';
 
 /** Audit chain for credential events. */
 const LANE = 'credentials';

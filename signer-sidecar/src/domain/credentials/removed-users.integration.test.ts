@@ -18,11 +18,11 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const PASSWORD = 'correct horse battery staple';
 const ADDRESS = `0x${'33'.repeat(20)}`;

@@ -4,7 +4,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { PinMemory } from '../../adapters/hsm/pin-memory.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 

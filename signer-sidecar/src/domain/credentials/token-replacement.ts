@@ -6,7 +6,7 @@
  */
 import { hash } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
-import type { SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { AuditEntry, CredentialAction, Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';

@@ -1,6 +1,6 @@
 /** Implements the filter methods (eth_newFilter, …). Successive HTTP polls may reach different gateways (ADR 0037). */
 import { randomBytes } from 'node:crypto';
-import type { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
+import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import { filterNotFound, invalidParams } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';

@@ -2,7 +2,7 @@
  * Tracks one WebSocket's filters and removes them when it closes, as geth does. They share the store and limits with
  * HTTP filters.
  */
-import { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
+import { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
 import { FILTER_LIMITS } from './filter.ts';

@@ -20,11 +20,11 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { Nodes } from './nodes.ts';
 
 const log = pino({ level: 'silent' });

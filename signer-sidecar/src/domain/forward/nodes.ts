@@ -3,11 +3,11 @@
  * request goes to the first node in order that responds, so it survives a node that is down, hangs or lags.
  */
 
-import type { OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
-import { MAX_RESPONSE_BYTES } from '../../adapters/geth/answer-budget.ts';
+import { MAX_RESPONSE_BYTES } from '../../adapters/geth/response-budget.ts';
 import {
   type CallForwarder,
   type ChainClient,

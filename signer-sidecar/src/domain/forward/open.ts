@@ -1,14 +1,14 @@
 /** Wires up a gateway's upstreams: its node, the organization's other nodes and Tessera. */
 
 import { dirname, join } from 'node:path';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { TesseraClient } from '../../adapters/tessera/client.ts';
 import type { Metrics } from '../../base/metrics.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { GatewaysFile } from './doors-file.ts';
+import { GatewaysFile } from './gateways-file.ts';
 import { Nodes } from './nodes.ts';
 import { PayloadGuard } from './payload-guard.ts';
 import { PrivateRoute } from './private-route.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/door-fixture.ts';
+import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { ManualChain, observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';

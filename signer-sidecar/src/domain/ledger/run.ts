@@ -2,7 +2,7 @@
  * Wires up a gateway's ledger: the observer if it has a database, and peer events and metrics regardless.
  */
 
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
@@ -19,7 +19,7 @@ import { Observer } from './observer.ts';
 import { PeerWatcher } from './peers.ts';
 import { PrivateOutcomes } from './private-outcomes.ts';
 import { LedgerStore } from './store.ts';
-import { TesseraWatcher } from './transaction-manager.ts';
+import { TesseraWatcher } from './tessera-watcher.ts';
 
 export interface LedgerParts {
   config: GatewayConfig;

@@ -5,7 +5,7 @@ import { policy } from '@quorum-operator/common/api/policies.ts';
 import { POLICIES_FILE, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import pino from 'pino';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/door-fixture.ts';
+import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { PolicyFile } from './file.ts';
 
 /** Simulates a ConfigMap mount: files are symlinks into `..data`, a symlink that kubelet swaps atomically. */

@@ -15,7 +15,7 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { makeTestToken, SOFTHSM_MODULE, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { findSlot, login } from '../../adapters/hsm/module.ts';
 import { softHsmConfigFile, unpackSoftHsm } from '../../adapters/hsm/softhsm.ts';
@@ -23,7 +23,7 @@ import { packDirectory } from '../../adapters/hsm/tar.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { createLogger } from '../../base/log.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { addKeysToArchive } from './create.ts';
 import { withModule } from './logins.ts';
 

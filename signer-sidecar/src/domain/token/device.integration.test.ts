@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { EXIT_LOGINS_NOT_SEPARATED, EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { TestPki } from '../../../test/gateway/door-fixture.ts';
+import { TestPki } from '../../../test/gateway/gateway-fixture.ts';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../main.ts', import.meta.url));

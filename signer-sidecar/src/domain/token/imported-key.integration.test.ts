@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import { computeAddress } from 'ethers';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { TestPki } from '../../../test/gateway/door-fixture.ts';
+import { TestPki } from '../../../test/gateway/gateway-fixture.ts';
 import { hasPkcs11Tool, ImportBench, pkcs8 } from '../../../test/token/import-fixture.ts';
 import { softHsmConfigFile, unpackSoftHsm } from '../../adapters/hsm/softhsm.ts';
 import { runTokenInit } from '../../programs/token-init.ts';

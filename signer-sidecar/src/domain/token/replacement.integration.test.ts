@@ -16,14 +16,14 @@ import {
   TestPki,
   testConfig,
   testSigner,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { DEVICE_PINS, SoftDevice, type WrappedKey } from '../../../test/token/device-fixture.ts';
 import { ImportBench } from '../../../test/token/import-fixture.ts';
 import { SOFTHSM_MODULE } from '../../../test/token/softhsm-fixture.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
-import { startGateway } from '../../programs/door.ts';
+import { startGateway } from '../../programs/gateway.ts';
 import { exportAudit } from '../audit/export.ts';
 import { AuditLog } from '../audit/log.ts';
 import { SeparationWatch } from '../credentials/separation-watch.ts';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { GatewayConfigInput } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import {
@@ -18,9 +18,9 @@ import {
   TestPki,
   testConfig,
   until,
-} from '../../../test/gateway/door-fixture.ts';
-import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../adapters/geth/answer-budget.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
+import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../adapters/geth/response-budget.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { MAX_STEPS, Tracing } from './tracing.ts';
 
 const hashOf = (digit: number) => `0x${String(digit).repeat(64)}`;

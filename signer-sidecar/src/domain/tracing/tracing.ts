@@ -2,8 +2,8 @@
  * Serves debug_traceTransaction for public transactions, on this pod's node only and with limited concurrency. This is
  * the only caller of geth's `debug` API.
  */
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
-import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../../adapters/geth/answer-budget.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import { isBatchTooLarge, Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, tooManyTraces, traceOfPrivate, traceTimeout, traceTooLarge } from '../../base/errors.ts';
 import { InFlight } from '../../base/limits.ts';

@@ -13,13 +13,13 @@ import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { CHAIN_ID, OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { CHAIN_ID, OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
 import { anyTestEntry } from '../../../test/hsm/test-entry-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';
 import type { ServiceHsm } from '../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { OPEN_PATH } from './opening.ts';
 
 const lines: string[] = [];

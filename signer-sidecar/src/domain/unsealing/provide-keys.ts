@@ -7,7 +7,7 @@ import { parsePrivateKey } from '@quorum-operator/common/formats/key-file.ts';
 import { publicKeyOf, type SealedKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
 import { readPasswordFile } from '../../base/password-file.ts';
-import { GatewaysUnavailableError, KeyRefusedError, requestUnseal } from './doors.ts';
+import { GatewaysUnavailableError, KeyRefusedError, requestUnseal } from './gateways.ts';
 import { encryptProperty } from './jasypt.ts';
 
 /** A machine-readable failure reason, which starts the container's termination message. */

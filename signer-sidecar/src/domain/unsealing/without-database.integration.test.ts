@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import { OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });
 let token: TestToken;

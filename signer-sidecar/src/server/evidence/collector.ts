@@ -6,10 +6,10 @@ import type {
   SelfTests,
   UnixSocketEvidence,
 } from '@quorum-operator/common/contracts/evidence.ts';
+import { BackgroundProbe } from './background-probe.ts';
 import { type DatabaseTarget, probeDatabase } from './database.ts';
-import { type GatewayTarget, probeBurst, probeGateway } from './door.ts';
+import { type GatewayTarget, probeBurst, probeGateway } from './gateway.ts';
 import { type ListenerTarget, type OwnTls, probeListener, probeUnixSocket } from './handshake.ts';
-import { BackgroundProbe } from './now-and-then.ts';
 import { readEvidence } from './read.ts';
 import { SelfTestRuns } from './self-test-runs.ts';
 import { listeningSockets } from './sockets.ts';

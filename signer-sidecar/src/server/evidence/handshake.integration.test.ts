@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { TestPki } from '../../../test/gateway/door-fixture.ts';
+import { TestPki } from '../../../test/gateway/gateway-fixture.ts';
 import { probeListener } from './handshake.ts';
 
 let pki: TestPki;

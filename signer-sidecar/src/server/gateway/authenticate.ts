@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { type CertificateRole, identifyCertificate, type TrustedCas } from '../../base/certificates.ts';
 import { clientAddress } from '../../base/client-address.ts';
 import { badTicket, missingToken, RpcError, rateLimited } from '../../base/errors.ts';

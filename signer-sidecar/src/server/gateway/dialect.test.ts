@@ -1,4 +1,4 @@
-import { reasonOf } from '@quorum-operator/common/contracts/door-paths.ts';
+import { reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { id, keccak256, Wallet } from 'ethers';
 import { expect, test } from 'vitest';
 import { accessDenied, methodNotExposed, missingToken, parseError, transactionRejected } from '../../base/errors.ts';

@@ -1,5 +1,5 @@
 /** The shapes of JSON-RPC responses: the gateway's own at `/`, geth's at `/geth` (ADR 0038). Pure. */
-import { messageWithAdvice } from '@quorum-operator/common/contracts/door-paths.ts';
+import { messageWithAdvice } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { keccak256, Transaction, toQuantity } from 'ethers';
 import type { ErrorData, RpcError } from '../../base/errors.ts';
 import type { RpcResponse } from '../../base/jsonrpc.ts';

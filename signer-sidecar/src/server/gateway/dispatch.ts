@@ -4,10 +4,10 @@
  */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
-import type { ResponseBudget } from '../../adapters/geth/answer-budget.ts';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
 import { textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
+import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import { type CallForwarder, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
@@ -45,7 +45,7 @@ import type { Signer } from '../../domain/signing/transactions/signer.ts';
 import type { Tracing } from '../../domain/tracing/tracing.ts';
 import { type Admitted, stepsOf } from './batch-steps.ts';
 import { type Dialect, inDialect, isErrorText } from './dialect.ts';
-import { ExplainedCalls } from './explained.ts';
+import { ExplainedCalls } from './explained-calls.ts';
 
 /** The caller of a JSON-RPC request, with its connection's state. */
 export interface RpcCaller extends Omit<Caller, 'rules'> {

@@ -19,11 +19,11 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { TestService } from '../../../test/gateway/service-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
-import { type GatewayOverrides, startGateway } from '../../programs/door.ts';
+import { type GatewayOverrides, startGateway } from '../../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });
 const RECEIVER = `0x${'44'.repeat(20)}`;

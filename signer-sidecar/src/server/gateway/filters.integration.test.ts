@@ -14,8 +14,8 @@ import {
   TestPki,
   testConfig,
   until,
-} from '../../../test/gateway/door-fixture.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 /** Creation code of a contract that emits `Called()` on every call. */
 const CREATION = `0x602780600b6000396000f37f${id('Called()').slice(2)}60006000a100`;

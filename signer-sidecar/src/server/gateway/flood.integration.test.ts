@@ -2,8 +2,8 @@
 import { Agent, request } from 'node:https';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });
 let pki: TestPki;

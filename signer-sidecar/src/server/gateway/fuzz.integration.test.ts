@@ -7,7 +7,7 @@ import { createServer, type Server } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import fc from 'fast-check';
 import { exportJWK, SignJWT } from 'jose';
 import { pino } from 'pino';
@@ -25,11 +25,11 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';
 import { CredentialError, type CredentialOp, type CredentialRequest } from '../../adapters/sealing/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const CASES = Number(process.env.CASES ?? 10_000);
 const SEED = Number(process.env.SEED ?? 20_260_605);

@@ -8,10 +8,18 @@ import { request } from 'node:https';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { makeIssuer, post, type Reply, rpc, TestPki, testConfig, until } from '../../../test/gateway/door-fixture.ts';
+import {
+  makeIssuer,
+  post,
+  type Reply,
+  rpc,
+  TestPki,
+  testConfig,
+  until,
+} from '../../../test/gateway/gateway-fixture.ts';
 import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
-import { responseMemory } from '../../adapters/geth/answer-budget.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { responseMemory } from '../../adapters/geth/response-budget.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const MIB = 1024 * 1024;
 const node = new SizedNode();

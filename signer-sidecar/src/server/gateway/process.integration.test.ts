@@ -18,7 +18,7 @@ import {
   testConfig,
   tokenSigner,
   until,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 

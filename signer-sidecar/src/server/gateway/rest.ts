@@ -2,9 +2,9 @@
 import type { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
-import { describeIssue } from '../../base/faults.ts';
 import { checkJson } from '../../base/json-text.ts';
 import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
+import { describeIssue } from '../../base/schema-issues.ts';
 
 interface Match {
   route: RestRoute;

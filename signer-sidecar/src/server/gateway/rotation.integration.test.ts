@@ -15,8 +15,8 @@ import {
   TestPki,
   testConfig,
   until,
-} from '../../../test/gateway/door-fixture.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 let pki: TestPki;
 let chain: TestChain;

@@ -1,6 +1,6 @@
 /** Parses a request's path, query and headers. */
 import type { IncomingMessage } from 'node:http';
-import { GETH_PATH } from '@quorum-operator/common/contracts/door-paths.ts';
+import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { invalidRequest, wrongHttp } from '../../base/errors.ts';
 import type { Dialect } from './dialect.ts';
 

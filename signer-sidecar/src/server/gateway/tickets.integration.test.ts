@@ -19,13 +19,13 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../test/gateway/door-fixture.ts';
+} from '../../../test/gateway/gateway-fixture.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { createLogger } from '../../base/log.ts';
 import { deleteUser, insertUser, setUser } from '../../domain/credentials/rows.ts';
 import { deleteSessions, insertSession } from '../../domain/credentials/session-rows.ts';
-import { type RunningGateway, startGateway } from '../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { Authenticator } from './authenticate.ts';
 import { Tickets } from './tickets.ts';
 import { TokenVerifier } from './tokens.ts';

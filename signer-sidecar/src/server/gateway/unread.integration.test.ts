@@ -3,7 +3,7 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/door-fixture.ts';
+import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { CLIENT_GRACE_MS, MemoryPool } from '../../base/memory-pool.ts';
 import { IDLE_MS, overdueAt, partsOf, UnreadResponses } from './unread.ts';
 

@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { CONSENSUS_METHODS, type ConsensusResponse } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
@@ -22,7 +22,7 @@ import { type ExportOptions, UnknownCheckpointError } from '../../domain/audit/e
 import { type KeyOpening, OPEN_PATH } from '../../domain/unsealing/opening.ts';
 import type { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
-import { tlsOptions } from '../gateway/door.ts';
+import { tlsOptions } from '../gateway/gateway.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 

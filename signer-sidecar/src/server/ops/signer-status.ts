@@ -1,4 +1,4 @@
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { ReplicationWatch } from './replication.ts';

@@ -3,8 +3,8 @@ import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import { type HaltOptions, type HaltResult, haltAndRecover, type Remedy } from '../../goquorum/halt.ts';
 import { Load } from '../../goquorum/load.ts';
 import { LocalNetwork, type LocalNetworkOptions } from '../../goquorum/local-network.ts';
-import { measureOutage, type OutageResult } from '../../goquorum/one-away.ts';
 import { longestGap, rollOut, type Step } from '../../goquorum/roll-out.ts';
+import { measureOutage, type OutageResult } from '../../goquorum/validator-outage.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 

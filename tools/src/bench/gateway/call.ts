@@ -5,7 +5,7 @@ import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { findNginx, startNginx } from './nginx.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, TestBed } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './test-bed.ts';
 
 const ROUNDS = 7;
 const CALLS = scaled(6_000);

@@ -8,8 +8,8 @@ import { treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import type { TokenChain } from './chain.ts';
 import { medians, type Pair, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 import { storeHistory } from './stored-history.ts';
+import { IN_FLIGHT, missing, TestBed } from './test-bed.ts';
 
 const ROUNDS = 5;
 const PER_SECOND = 100;

@@ -7,8 +7,8 @@ import { inParallel } from '../parallel.ts';
 import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import type { TokenChain } from './chain.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, TestBed } from './stage.ts';
 import { type CountedBlock, sustainedRate } from './sustained-rate.ts';
+import { IN_FLIGHT, missing, TestBed } from './test-bed.ts';
 
 const ROUNDS = 3;
 /** About four full blocks. */

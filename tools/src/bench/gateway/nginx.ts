@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { findProgram, until } from '@quorum-operator/common/test/programs/process.ts';
-import type { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import type { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 
 /** Not in the PATH of ordinary users on Debian. */

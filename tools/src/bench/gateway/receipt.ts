@@ -6,7 +6,7 @@ import { openLoop } from '../open-loop.ts';
 import { median } from '../statistics.ts';
 import type { Receipt } from './chain.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
-import { IN_FLIGHT, missing, TestBed } from './stage.ts';
+import { IN_FLIGHT, missing, TestBed } from './test-bed.ts';
 
 const ROUNDS = 3;
 const PER_SECOND = 100;

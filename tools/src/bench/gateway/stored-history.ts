@@ -5,7 +5,7 @@ import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/po
 import type { Queries } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
 import { auditEntry, transactionPurpose } from '@quorum-operator/signer-sidecar/domain/audit/entry.ts';
 import { AuditLog } from '@quorum-operator/signer-sidecar/domain/audit/log.ts';
-import { CHAIN_ID, ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/door-fixture.ts';
+import { CHAIN_ID, ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
 import { DATA, GAS, TO } from '../signer/transactions.ts';

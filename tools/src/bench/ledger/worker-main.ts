@@ -6,7 +6,7 @@
  * - `observer` runs the real observer with Postgres and a log
  */
 import { createWriteStream } from 'node:fs';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';

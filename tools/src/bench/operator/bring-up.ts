@@ -4,11 +4,17 @@ import type { Figure } from '../figures.ts';
 import { cpuSeconds, cpuSecondsOf, descendants, residentMib } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { median } from '../statistics.ts';
-import { missingForOperator } from './needs.ts';
+import {
+  type BenchCluster,
+  createConsortiums,
+  createNamespaces,
+  createNodes,
+  startBenchCluster,
+} from './bench-cluster.ts';
+import { missingForOperator } from './prerequisites.ts';
 import { type Bundle, bundleOperator, type OperatorProcess, startBaseline, startBundledOperator } from './programs.ts';
 import { Progress } from './progress.ts';
 import { type Template, templateOf } from './template.ts';
-import { type BenchCluster, createConsortiums, createNamespaces, createNodes, startBenchCluster } from './world.ts';
 
 const NODES = scaled(300);
 const ROUNDS = 3;

@@ -12,7 +12,7 @@ import { TEST_IMAGES } from '@quorum-operator/operator/test/workload/operator-te
 import { parse } from 'yaml';
 import { REPOSITORY } from '../../demo/install.ts';
 import { profilingFlags } from '../profiling.ts';
-import { type BenchCluster, OPERATOR_NAMESPACE } from './world.ts';
+import { type BenchCluster, OPERATOR_NAMESPACE } from './bench-cluster.ts';
 
 export interface OperatorProcess {
   readonly pid: number;

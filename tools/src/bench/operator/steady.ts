@@ -7,10 +7,16 @@ import type { Figure } from '../figures.ts';
 import { connectionsTo, cpuSeconds, residentMib } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { percentile } from '../statistics.ts';
-import { missingForOperator } from './needs.ts';
+import {
+  type BenchCluster,
+  createConsortiums,
+  createNodes,
+  OPERATOR_NAMESPACE,
+  startBenchCluster,
+} from './bench-cluster.ts';
+import { missingForOperator } from './prerequisites.ts';
 import { type BundledOperator, bundleOperator, startBundledOperator } from './programs.ts';
 import { Progress } from './progress.ts';
-import { type BenchCluster, createConsortiums, createNodes, OPERATOR_NAMESPACE, startBenchCluster } from './world.ts';
 
 const NODES = scaled(1000);
 const CHILDREN = 9;

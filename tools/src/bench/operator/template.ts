@@ -10,7 +10,7 @@ import {
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { NodeName } from './world.ts';
+import type { NodeName } from './bench-cluster.ts';
 
 export const CHILD_TYPES: readonly ResourceType[] = [
   SERVICES,

@@ -6,9 +6,9 @@ import { unpackSoftHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/soft
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { Bench } from '../bench.ts';
-import { gatewayMethods } from './door.ts';
+import { gatewayMethods } from './gateway.ts';
 import { addSamples, rate, type Sample } from './sample.ts';
-import type { SigningMethod } from './ways.ts';
+import type { SigningMethod } from './signing-methods.ts';
 
 const program = (name: string) => fileURLToPath(new URL(`./${name}`, import.meta.url));
 

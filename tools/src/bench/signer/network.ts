@@ -12,7 +12,7 @@ import type { Figure } from '../figures.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
 import { median } from '../statistics.ts';
 import { undisturbed } from '../undisturbed.ts';
-import { type GatewayMethods, gatewayMethods } from './door.ts';
+import { type GatewayMethods, gatewayMethods } from './gateway.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
 /** Signing latency of the simulated HSM. SESSIONS is its concurrency. */

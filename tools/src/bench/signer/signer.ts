@@ -12,9 +12,9 @@ import {
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 import { median } from '../statistics.ts';
-import { type GatewayMethods, gatewayMethods } from './door.ts';
+import { type GatewayMethods, gatewayMethods } from './gateway.ts';
 import { addSamples, cpuMicroseconds, rate, type Sample } from './sample.ts';
-import { baselineMethod, ethersMethod, inProcessMethods, type SigningMethod } from './ways.ts';
+import { baselineMethod, ethersMethod, inProcessMethods, type SigningMethod } from './signing-methods.ts';
 
 /** Each round measures every method. A host's speed drifts by the minute, so ratios are taken within a round. */
 const ROUNDS = 5;

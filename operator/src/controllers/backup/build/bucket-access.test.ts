@@ -2,8 +2,8 @@ import { type QuorumBackup, quorumBackupSpec } from '@quorum-operator/common/api
 import { destinationSchema } from '@quorum-operator/common/contracts/backup-config.ts';
 import { expect, it } from 'vitest';
 import { destinationOf } from '../../../domain/backup/destination.ts';
+import { destinationCheckJob } from '../../../domain/backup/destination-check-job.ts';
 import { frameOf } from '../../../domain/backup/frame.ts';
-import { destinationCheckJob } from '../../../domain/backup/look-job.ts';
 import { addressRange, podsIn } from '../../../domain/workload/network-policy.ts';
 import type { BackupObservation } from '../observation.ts';
 import { planOf } from '../plan.ts';

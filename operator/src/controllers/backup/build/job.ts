@@ -1,6 +1,6 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
-import { restoreTestFiles } from '@quorum-operator/common/formats/backup/trial-files.ts';
+import { restoreTestFiles } from '@quorum-operator/common/formats/backup/restore-test-files.ts';
 import type {
   ConfigMap,
   Container,

@@ -1,7 +1,7 @@
 import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
+import { verifyPeersAreMembers } from './lookups.ts';
 import { CHECK_POD_REMEDY, gethArguments, hasFlag } from './processes.ts';
-import { verifyPeersAreMembers } from './world.ts';
 
 /** Checks the running geth's discovery flags, and that its peers are members. */
 export const clientDiscovery: Control = {

@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../control.ts';
 import type { KubeNodeObservation, NodeObservation, Observations } from '../observations.ts';
-import { addressOf, atHead, readAll } from './world.ts';
+import { addressOf, atHead, readAll } from './lookups.ts';
 
 const REMEDY_SPREAD =
   'Run at least 4 validators, and spread them so that every organization, Kubernetes node and zone has fewer than a third. Kubernetes nodes without the label topology.kubernetes.io/zone count as one zone.';

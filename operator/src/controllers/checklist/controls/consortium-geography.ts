@@ -1,4 +1,4 @@
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type {
   KubeNodeObservation,
@@ -10,9 +10,9 @@ import type {
   VolumeObservation,
 } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
-import { databaseLocation } from './database-place.ts';
+import { databaseLocation } from './database-location.ts';
+import { organizationOf } from './lookups.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
-import { organizationOf } from './world.ts';
 
 /** Checks the region labels of the hosts and volumes of every pod, and of the payload and signer databases. */
 export const consortiumGeography: Control = {

@@ -1,6 +1,6 @@
 import { type Control, fail, listed, MAX_AGE, notApplicable, pass, type Verdict } from '../control.ts';
 import type { Observations, OrganizationObservation } from '../observations.ts';
-import { hasOtherOrganizations, nodesOfOrganization, readAll, verifyPeersAreMembers } from './world.ts';
+import { hasOtherOrganizations, nodesOfOrganization, readAll, verifyPeersAreMembers } from './lookups.ts';
 
 /** Checks the peers that an organization's nodes report. */
 export const consortiumMembersKnown: Control = {

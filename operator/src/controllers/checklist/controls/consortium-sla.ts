@@ -12,7 +12,7 @@ import {
 } from '../control.ts';
 import type { Observations, OrganizationObservation } from '../observations.ts';
 import { settingsOf } from './client-metrics.ts';
-import { addressOf, atHead, readAll } from './world.ts';
+import { addressOf, atHead, readAll } from './lookups.ts';
 
 /** Compares the share of turns that each validator sealed with its organization's declared availability. */
 export const consortiumSla: Control = {

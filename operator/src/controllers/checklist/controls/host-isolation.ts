@@ -1,10 +1,10 @@
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { type Control, fail, lacking, MAX_AGE, notApplicable, pass, pending, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations, PodObservation } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
-import { databaseLocation } from './database-place.ts';
+import { databaseLocation } from './database-location.ts';
+import { tesseraOf } from './lookups.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
-import { tesseraOf } from './world.ts';
 
 /** Checks that geth, Tessera and the databases run on different Kubernetes nodes. */
 export const hostIsolation: Control = {

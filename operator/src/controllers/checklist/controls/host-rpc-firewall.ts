@@ -1,8 +1,8 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
+import { isLoopback, listedConnect, refusedIngress } from './connectivity.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
-import { isLoopback, listedConnect, refusedIngress } from './reach.ts';
 
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
 const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];

@@ -3,8 +3,8 @@ import { type Control, fail, lacking, MAX_AGE, pass, type Verdict } from '../con
 import type { Observations, SignerObservation } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 import { backedUp } from './backups.ts';
+import { organizationOf } from './lookups.ts';
 import { readSignerStatuses } from './signers.ts';
-import { organizationOf } from './world.ts';
 
 /** Maximum replica lag: four WAL segments. */
 const MAX_LAG_BYTES = 64 * 1024 * 1024;

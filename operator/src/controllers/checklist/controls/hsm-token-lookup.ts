@@ -1,8 +1,8 @@
 import { finalSerial } from '@quorum-operator/common/contracts/token-file.ts';
 import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { SignerObservation } from '../observations.ts';
+import { readAll } from './lookups.ts';
 import { readSignerStatuses, tokensOf } from './signers.ts';
-import { readAll } from './world.ts';
 
 /** Compares the token that each gateway found with the declared label and serial. */
 export const hsmTokenLookup: Control = {

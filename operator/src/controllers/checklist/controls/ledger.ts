@@ -1,7 +1,7 @@
 import { fail, lacking, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
 import type { GatewayObservation, MetricsObservation, Observations, OrganizationObservation } from '../observations.ts';
 import { isRestarting } from '../transient.ts';
-import { nodesOfOrganization } from './world.ts';
+import { nodesOfOrganization } from './lookups.ts';
 
 const REMEDY =
   'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check the metrics quorum_ledger_*.';

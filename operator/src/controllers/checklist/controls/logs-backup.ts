@@ -1,8 +1,8 @@
 import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
 import type { Observations, SignerObservation } from '../observations.ts';
 import { backedUp } from './backups.ts';
+import { organizationOf } from './lookups.ts';
 import { readGatewayMetrics } from './signers.ts';
-import { organizationOf } from './world.ts';
 
 /** Checks the gateways' verification of the audit log, and the log's backup. */
 export const logsBackup: Control = {

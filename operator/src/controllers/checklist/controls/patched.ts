@@ -1,6 +1,6 @@
 import { fail, lacking, listed, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
-import { findRelease, isCurrent, isStandIn } from '../patched.ts';
+import { findRelease, isCurrent, isStandIn } from '../releases.ts';
 import { attestation } from './attestations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 

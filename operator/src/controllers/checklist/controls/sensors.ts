@@ -1,4 +1,4 @@
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { fail, lacking, pass, read, type Verdict } from '../control.ts';
 import type { HostAgentObservation, PodObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';

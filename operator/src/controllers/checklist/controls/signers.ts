@@ -2,7 +2,7 @@ import type { GatewayEvidence } from '@quorum-operator/common/contracts/evidence
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { fail, listed, type Verdict } from '../control.ts';
 import type { GatewayObservation, MetricsObservation, SignerObservation } from '../observations.ts';
-import { readAll } from './world.ts';
+import { readAll } from './lookups.ts';
 
 type Gateways =
   | { readonly known: true; readonly at: Date; readonly value: readonly (SignerStatus & { readonly node: string })[] }

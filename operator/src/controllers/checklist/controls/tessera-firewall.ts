@@ -4,8 +4,8 @@ import { vaultIsOpenToAll, vaultLocation } from '@quorum-operator/common/api/tes
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, listed, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { Observations, TesseraPodObservation } from '../observations.ts';
+import { listedConnect, refusedEgress, refusedIngress } from './connectivity.ts';
 import { verdictOfAll } from './processes.ts';
-import { listedConnect, refusedEgress, refusedIngress } from './reach.ts';
 
 /** Checks that forbidden ingress and egress are blocked, and that allowed connections work. */
 export const tesseraFirewall: Control = {

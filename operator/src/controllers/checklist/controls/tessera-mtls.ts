@@ -1,12 +1,12 @@
 import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { type Control, fail, listed, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
 import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
-import { databaseRefuses } from './database-taken.ts';
+import { databaseRefuses } from './database-access.ts';
 import { scrapeOf } from './ledger.ts';
 import { listenersVerdict } from './listeners.ts';
+import { tesseraOf } from './lookups.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 import { undeclared } from './tessera-segment.ts';
-import { tesseraOf } from './world.ts';
 
 /** Checks TLS handshakes with every port of every Tessera pod, and with its database. */
 export const tesseraMtls: Control = {

@@ -1,6 +1,6 @@
 import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
-import { databaseRefuses } from './database-taken.ts';
+import { databaseRefuses } from './database-access.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
 /**

@@ -2,8 +2,8 @@ import { ports } from '@quorum-operator/common/base/names.ts';
 import type { ListeningSocket } from '@quorum-operator/common/contracts/evidence.ts';
 import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { Observations, TesseraPodObservation } from '../observations.ts';
+import { isLoopback, refusedIngress } from './connectivity.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
-import { isLoopback, refusedIngress } from './reach.ts';
 
 const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
 const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];

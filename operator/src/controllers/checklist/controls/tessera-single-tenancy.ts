@@ -2,8 +2,8 @@ import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
 import type { Observations } from '../observations.ts';
 import { isTransient, podsOf } from '../transient.ts';
+import { readAll } from './lookups.ts';
 import { tokensOf } from './signers.ts';
-import { readAll } from './world.ts';
 
 /** Checks that no two organizations share a vault path, a vault credential or a token. */
 export const tesseraSingleTenancy: Control = {

@@ -1,8 +1,8 @@
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { type Control, fail, MAX_AGE, notApplicable, pass, type Verdict } from '../control.ts';
 import type { Observations, TesseraObservation, TesseraPodObservation } from '../observations.ts';
+import { refusedIngress } from './connectivity.ts';
 import { verdictOfAll } from './processes.ts';
-import { refusedIngress } from './reach.ts';
 
 /** Checks that a pod that is not a consumer of the vault cannot connect to it. */
 export const tesseraVaultIsolated: Control = {

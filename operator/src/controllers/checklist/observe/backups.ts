@@ -1,8 +1,8 @@
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { BackupObservation } from '../observations.ts';
-import { observeDestination } from './backup-looks.ts';
+import { observeDestination } from './destination-checks.ts';
 import type { Readings } from './readings.ts';
 
 /** Observes an organization's QuorumBackups in a namespace, and the contents of each destination. */

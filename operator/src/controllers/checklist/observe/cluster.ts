@@ -2,7 +2,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { NODES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { HostAgentSelector } from '../../../base/config.ts';
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { podIsReady } from '../../../domain/workload/pod.ts';
 import type {

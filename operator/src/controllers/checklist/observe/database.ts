@@ -2,7 +2,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf } from '../../../domain/directory/claims.ts';
 import { databasePods } from '../../../domain/workload/database-pods.ts';

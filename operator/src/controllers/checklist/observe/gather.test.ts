@@ -12,7 +12,7 @@ import { demoConsortium, hsmSigner, quorumNode } from '../../../../test/quorum-n
 import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { observe } from './gather.ts';
-import { ProbeResults } from './reaches.ts';
+import { ProbeResults } from './probe-results.ts';
 import { Readings } from './readings.ts';
 
 const pod = (ordinal: number, phase = 'Running'): Pod => ({

@@ -6,7 +6,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
@@ -24,12 +24,12 @@ import type {
 import { observeBackups } from './backups.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
-import { mapConcurrently, queryGateway, queryTesseraSidecar } from './doors.ts';
-import { observeLeftoverKeys } from './left-keys.ts';
-import { observeTesseraKeys } from './manager-keys.ts';
+import { mapConcurrently, queryGateway, queryTesseraSidecar } from './gateways.ts';
+import { observeLeftoverKeys } from './leftover-keys.ts';
 import { hasEnded, podObservation } from './pods.ts';
-import type { ProbeResults } from './reaches.ts';
+import type { ProbeResults } from './probe-results.ts';
 import type { Readings } from './readings.ts';
+import { observeTesseraKeys } from './tessera-keys.ts';
 import { observeCredentials } from './vault-credentials.ts';
 import { observeVolumes } from './volumes.ts';
 

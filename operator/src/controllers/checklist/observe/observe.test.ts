@@ -2,11 +2,11 @@ import type { PersistentVolume, Pod } from '@quorum-operator/common/kube/manifes
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, passingObservations } from '../../../../test/checklist/testing.ts';
+import { findingsByPod, targetsOf, vaultsOf } from './ingress-probe.ts';
+import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './ingress-probe-job.ts';
 import { parseMetrics } from './metrics-text.ts';
-import { findingsByPod, targetsOf, vaultsOf } from './outsider.ts';
-import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './outsider-job.ts';
 import { podObservation } from './pods.ts';
-import { forbidden, permitted } from './reaches.ts';
+import { forbidden, permitted } from './probe-results.ts';
 import { volumeObservation } from './volumes.ts';
 
 const metadata = { name: 'x', namespace: 'ns' };

@@ -1,4 +1,4 @@
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { MAX_AGE } from '../control.ts';
 
 /**

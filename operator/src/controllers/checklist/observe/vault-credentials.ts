@@ -1,7 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
-import type { Reading } from '../../../domain/backup/looks.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { secretText } from '../../../domain/pki/secrets.ts';
 import { readSecret } from '../../../domain/tessera/gather-keys.ts';

@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../../domain/pki/annotations.ts';
-import { bundle } from '../../../domain/pki/authority.ts';
+import { bundle } from '../../../domain/pki/ca.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
 import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';

@@ -12,10 +12,10 @@ import {
 } from '../../../../test/consortium/testing.ts';
 import { decideClaims } from '../../../domain/directory/claims.ts';
 import { nodeKeySecret } from '../../../domain/directory/node-key-secret.ts';
-import { bundle } from '../../../domain/pki/authority.ts';
+import { bundle } from '../../../domain/pki/ca.ts';
 import { memberDirectory } from '../members.ts';
 import type { Observation } from '../observation.ts';
-import { caSecret } from './authority-secret.ts';
+import { caSecret } from './ca-secret.ts';
 import { type Child, children, foundation } from './children.ts';
 import { genesisConfigMap } from './genesis-config-map.ts';
 

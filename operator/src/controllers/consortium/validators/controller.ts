@@ -14,14 +14,14 @@ import {
   storedDirectory,
 } from '../../../domain/directory/directory.ts';
 import { votingReasons } from '../../../domain/reasons/voting.ts';
-import { BY_CONSORTIUM, nodesOf } from '../../../domain/rollout/others.ts';
+import { BY_CONSORTIUM, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { poll, takeVoteWith, type VotingNode } from '../../../domain/voting/ballot.ts';
 import { agreedSet, type Voter } from '../../../domain/voting/decide.ts';
-import { type PendingVote, pendingVotes } from '../../../domain/voting/elsewhere.ts';
+import { agreement, findingOf, type VoteOutcome } from '../../../domain/voting/messages.ts';
+import { type PendingVote, pendingVotes } from '../../../domain/voting/remote-validators.ts';
 import { RemovalLock } from '../../../domain/voting/removal-lock.ts';
 import { queryableNodes } from '../../../domain/voting/voters.ts';
-import { agreement, findingOf, type VoteOutcome } from '../../../domain/voting/words.ts';
-import { gatewayTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 
 /** Requeue delays by state, in seconds. Votes land with each block, while users and other clusters take longer. */

@@ -16,7 +16,7 @@ import {
 } from '../../../../test/workload/operator-testing.ts';
 import { allNodes, type MemberNode, storedDirectory } from '../../../domain/directory/directory.ts';
 import { GatewayClient, type GatewayTarget } from '../../../domain/gateway-client/client.ts';
-import { VALIDATORS_AGREED } from '../../../domain/voting/words.ts';
+import { VALIDATORS_AGREED } from '../../../domain/voting/messages.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
 import { quorumNodeController } from '../../quorum-node/controller.ts';
 

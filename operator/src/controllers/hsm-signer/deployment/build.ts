@@ -1,5 +1,5 @@
 import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { GatewayConfigInput, OtherGateway } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfigInput, OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type {
   Affinity,
   ConfigMap,

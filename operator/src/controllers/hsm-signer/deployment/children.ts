@@ -12,7 +12,7 @@ import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
 import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
 import { serviceNames } from '../../../domain/workload/service-names.ts';
-import { matchesDesired } from '../../../runtime/holds.ts';
+import { matchesDesired } from '../../../runtime/matches-desired.ts';
 import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
 import type { DeploymentReading, SignerObservation } from '../observation.ts';
 import {

@@ -1,4 +1,4 @@
-import { gatewayConfigSchema } from '@quorum-operator/common/contracts/door-config.ts';
+import { gatewayConfigSchema } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type {
   ConfigMap,
   Deployment,

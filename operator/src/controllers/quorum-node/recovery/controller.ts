@@ -12,15 +12,15 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import { allNodes, MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../../domain/directory/directory.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../../domain/reasons/consortium.ts';
 import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consortium-lock.ts';
-import { gethStartedAt, nodesOf } from '../../../domain/rollout/others.ts';
+import { gethStartedAt, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { spansClusters } from '../../../domain/rollout/stop-turns.ts';
-import { gatewayTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
 import { podName, podRevision } from '../../../domain/workload/pod.ts';
 import { getCondition, setCondition } from '../../../runtime/conditions.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 import { rejectionOf } from '../../../runtime/rejection.ts';
 import { type Diagnosis, diagnose, RESTARTS_OF_ALL, type WatchedValidator } from './decide.ts';
-import { type HaltCondition, haltCondition } from './words.ts';
+import { type HaltCondition, haltCondition } from './messages.ts';
 
 /** Requeue delay while the chain is halted, in seconds. */
 const REQUEUE_SECONDS = 5;

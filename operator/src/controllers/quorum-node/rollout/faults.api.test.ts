@@ -16,7 +16,7 @@ import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
-import { SealingGateways } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
 import {
   podOf,
   prepareCluster,

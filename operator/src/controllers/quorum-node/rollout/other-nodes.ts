@@ -5,7 +5,7 @@ import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
-import { gethStartedAt, nodesOf } from '../../../domain/rollout/others.ts';
+import { gethStartedAt, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import type { OtherNode } from '../../../domain/rollout/rules.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod.ts';
 import { getCondition, isTrue } from '../../../runtime/conditions.ts';

@@ -3,12 +3,12 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
-import { nodesOf } from '../../../domain/rollout/others.ts';
+import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { ranForWholeWindow } from '../../../domain/rollout/pace.ts';
 import type { SealsObservation, Turn } from '../../../domain/rollout/rules.ts';
 import { readSeals, type Seals, sealWindow, silenceCounts, silentValidators } from '../../../domain/rollout/seals.ts';
 import { turnOf } from '../../../domain/rollout/stop-turns.ts';
-import { gatewayTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 

@@ -17,7 +17,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
-import { SealingGateways } from '../../../../test/rollout/sealing-doors-fixture.ts';
+import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
 import {
   podOf,
   prepareCluster,

@@ -5,7 +5,7 @@ import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { isBeingRemoved } from '../../../domain/node-drain.ts';
 import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consortium-lock.ts';
-import { gethRuns } from '../../../domain/rollout/others.ts';
+import { gethRuns } from '../../../domain/rollout/other-nodes.ts';
 import { PairedStops } from '../../../domain/rollout/paired-stops.ts';
 import {
   ALLOW_HALT_ANNOTATION,
@@ -19,11 +19,11 @@ import { disruptionBudget } from '../build/disruption-budget.ts';
 import { isFresh } from '../health.ts';
 import { type NodeObservation, waitsForTurn } from '../observation.ts';
 import { frameOf } from '../plan.ts';
+import { haltState } from './halt-state.ts';
 import { isReverting, replaceableHolder } from './lock-takeover.ts';
 import { readProposers } from './proposers.ts';
 import { evaluateReplacement } from './replacement.ts';
 import { imagesOf } from './roll-back.ts';
-import { haltState } from './standing.ts';
 import { Templates } from './templates.ts';
 
 /** Time that a disruption budget stays open for an eviction, and stays closed if no eviction came. */

@@ -7,9 +7,9 @@ import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
-import { nodesOf } from '../../../domain/rollout/others.ts';
+import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { BlockNotFoundError, block, hex } from '../../../domain/rollout/seals.ts';
-import { gatewayTarget } from '../../../domain/workload/door-target.ts';
+import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
 import { podIsReady, podName } from '../../../domain/workload/pod.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
 

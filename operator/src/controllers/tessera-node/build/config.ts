@@ -1,6 +1,6 @@
 import { ports, uids } from '@quorum-operator/common/base/names.ts';
-import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/companion-config.ts';
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
+import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
 import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';

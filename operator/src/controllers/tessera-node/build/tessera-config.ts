@@ -2,7 +2,7 @@ import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { hostNames, peerUrl, type TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { vaultKeyData, vaultKinds } from '../../../domain/tessera/vaults.ts';
-import type { TesseraConfiguration } from '../fields.ts';
+import type { TesseraConfiguration } from '../config-schema.ts';
 import { Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
 
 export type TesseraDatabase =

@@ -1,7 +1,7 @@
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { type CertificateFields, inspect, matchesSubject } from '../inspect.ts';
-import { lifetimeDays } from '../life.ts';
+import { lifetimeDays } from '../lifetime.ts';
 import {
   CaMissingError,
   type CertificateDeps,

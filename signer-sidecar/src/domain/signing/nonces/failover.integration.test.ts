@@ -14,11 +14,11 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../../test/gateway/door-fixture.ts';
+} from '../../../../test/gateway/gateway-fixture.ts';
 import { TestEndpoint } from '../../../../test/store/endpoint-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import { type PostgresOptions, PostgresStore } from '../../../adapters/store/postgres.ts';
-import { startGateway } from '../../../programs/door.ts';
+import { startGateway } from '../../../programs/gateway.ts';
 import { defaultRepair } from '../transactions/repair.ts';
 
 const log = pino({ level: 'silent' });

@@ -5,7 +5,7 @@ import { Transaction } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { TestPki } from '../../../../test/gateway/door-fixture.ts';
+import { TestPki } from '../../../../test/gateway/gateway-fixture.ts';
 import { failCommits } from '../../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import type { ChainClient, UpstreamResponse } from '../../../adapters/geth/upstream.ts';

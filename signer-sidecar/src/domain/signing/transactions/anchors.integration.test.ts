@@ -9,7 +9,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { TestLog } from '../../../../test/audit/audit-fixture.ts';
-import { TestChain, until } from '../../../../test/gateway/door-fixture.ts';
+import { TestChain, until } from '../../../../test/gateway/gateway-fixture.ts';
 import { makeTestToken } from '../../../../test/token/softhsm-fixture.ts';
 import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
 import { startHsm } from '../../../adapters/hsm/client.ts';

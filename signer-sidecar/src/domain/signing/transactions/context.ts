@@ -1,6 +1,6 @@
 /** The dependencies of the signer's actions, and their authorization: first policies, then credential access. */
 
-import type { GatewayConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';

@@ -12,8 +12,8 @@ import {
 import type { Account } from '../../accounts/accounts.ts';
 import { chainNonce, type StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from './context.ts';
-import { awaitNonceOutcome } from './fate.ts';
-import { releaseNonce } from './give-back.ts';
+import { releaseNonce } from './nonce-gaps.ts';
+import { awaitNonceOutcome } from './nonce-outcome.ts';
 import { gasPriceNotZero } from './prepare.ts';
 
 const MAX_TRIES = 3;

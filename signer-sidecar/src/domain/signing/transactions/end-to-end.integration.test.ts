@@ -17,10 +17,10 @@ import {
   testConfig,
   tokenSigner,
   until,
-} from '../../../../test/gateway/door-fixture.ts';
+} from '../../../../test/gateway/gateway-fixture.ts';
 import { TestUsers } from '../../../../test/gateway/users-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../../test/token/softhsm-fixture.ts';
-import { type RunningGateway, startGateway } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/gateway.ts';
 
 /** Stores 42 at slot 0 when created; returns slot 0; a call with any data reverts. */
 const CONTRACT = '0x602a6000556014601160003960146000f336600f5760005460005260206000f35b600080fd';

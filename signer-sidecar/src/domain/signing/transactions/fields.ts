@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import { dataAndInputDiffer } from '../../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../../base/errors.ts';
-import { describeIssue } from '../../../base/faults.ts';
 import {
   clientPrivateFields,
   MAX_PRIVATE_DATA_BYTES,
   type PrivateArgs,
   privateArgs,
 } from '../../../base/private-args.ts';
+import { describeIssue } from '../../../base/schema-issues.ts';
 
 /** GoQuorum's highest transaction size limit. */
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;

@@ -3,8 +3,8 @@
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { z } from 'zod';
 import { invalidParams, RpcError } from '../../../base/errors.ts';
-import { describeIssue } from '../../../base/faults.ts';
 import { checkJson } from '../../../base/json-text.ts';
+import { describeIssue } from '../../../base/schema-issues.ts';
 import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from './eip712.ts';
 
 const MAX_MESSAGE_BYTES = 128 * 1024;

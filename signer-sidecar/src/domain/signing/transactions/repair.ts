@@ -17,10 +17,10 @@ import {
 } from '../../../adapters/store/transactions.ts';
 import type { Account, Accounts } from '../../accounts/accounts.ts';
 import { chainNonce } from '../nonces/nonces.ts';
-import { type FillerTools, fillGaps, releaseNonce } from './give-back.ts';
+import { reopenLost } from './chain-rollback.ts';
+import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
 import type { OutcomeSweep } from './private-outcomes.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
-import { reopenLost } from './set-back.ts';
 
 const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;

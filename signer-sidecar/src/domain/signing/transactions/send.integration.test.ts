@@ -5,7 +5,7 @@
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { CHAIN_ID, TestChain, until } from '../../../../test/gateway/door-fixture.ts';
+import { CHAIN_ID, TestChain, until } from '../../../../test/gateway/gateway-fixture.ts';
 import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import { endTransaction, markFollowed } from '../../../adapters/store/transactions.ts';

@@ -5,7 +5,7 @@ import { Transaction, toQuantity } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../../test/gateway/door-fixture.ts';
+import { until } from '../../../../test/gateway/gateway-fixture.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { Caller } from '../../../base/caller.ts';

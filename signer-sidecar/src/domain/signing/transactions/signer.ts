@@ -1,6 +1,6 @@
 /** A gateway's signer: wires its components, manages their lifecycle and dispatches JSON-RPC methods. */
 
-import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/door-config.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';

@@ -2,7 +2,7 @@
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../../test/gateway/door-fixture.ts';
+import { until } from '../../../../test/gateway/gateway-fixture.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { AccessProof, Caller } from '../../../base/caller.ts';

@@ -17,11 +17,11 @@ import {
   testConfig,
   testSigner,
   until,
-} from '../../../../test/gateway/door-fixture.ts';
+} from '../../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../../adapters/store/postgres.ts';
 import type { Store } from '../../../adapters/store/store.ts';
-import { type RunningGateway, startGateway } from '../../../programs/door.ts';
+import { type RunningGateway, startGateway } from '../../../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'11'.repeat(20)}`;

@@ -1,0 +1,70 @@
+import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
+import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
+import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import { ExternalServices } from '../src/scenario/external-services.ts';
+import { applyRestored, identityOf, loseNamespace } from '../src/scenario/lost-organization.ts';
+import { removeNetworks } from '../src/scenario/only-example.ts';
+import { readPayloads, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
+import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+
+const NAMESPACE = organizationNamespace('bravo');
+const MEMBER = 'bravo-member';
+
+const possible = hasCluster() && isLocal() && process.env.QUORUM_NIGHTLY === '1';
+
+describe.skipIf(!possible)('loss of an organization with an external HSM and databases (QUORUM_NIGHTLY=1)', () => {
+  let cluster: Cluster;
+  let images: Images;
+  let issuer: Issuer;
+  let own: ExternalServices;
+  let place: BackupVolume;
+
+  beforeAll(async () => {
+    ({ cluster, images } = await openSharedCluster());
+    await removeNetworks(cluster);
+    ({ parts: own, issuer } = await ExternalServices.start(cluster, images));
+    await waitReady(cluster, consoleOutput(), 300);
+    place = await BackupVolume.open(cluster, 'bravo');
+  });
+  afterAll(async () => {
+    await place?.close();
+    await own?.loseDatabases();
+    if (cluster) await removeNetworks(cluster);
+  });
+
+  test('restores the organization and its databases with the same identity by the steps of docs/RESTORE.md', async () => {
+    const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
+    const keeper = { cluster, images, issuer, user: 'keeper', node: MEMBER };
+    const paid = await pay();
+    expect(paid[0]?.from).toBe(own.account);
+    const [{ sent, digest }] = (await sendPayloads(keeper, ['kept for long'], [])) as [SentPayload];
+    const before = await identityOf(cluster, 'bravo');
+    await place.create('bravo-nightly', 300);
+    const backup = await place.copyOut('bravo-nightly');
+
+    await loseNamespace(cluster, NAMESPACE);
+    await own.loseDatabases();
+
+    const restored = join(place.folder, 'restored');
+    await place.restore(backup, '--apply');
+    await place.restore(backup, '--to', restored);
+    await own.provide(issuer);
+    await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
+    await own.loadDatabases(restored);
+    await applyRestored(cluster, restored, (kind) => kind !== 'Consortium');
+    await waitReady(cluster, consoleOutput(), 300);
+
+    expect(await identityOf(cluster, 'bravo')).toEqual(before);
+    // The old password unlocks the same account in the same HSM, and its nonces continue.
+    const [first] = await pay();
+    expect(first).toMatchObject({ from: own.account, nonce: paid.at(-1)!.nonce + 2 });
+    // The payload comes from the restored database and is decrypted with the key that the HSM unseals.
+    expect(await readPayloads(keeper, [digest])).toEqual([sent]);
+  }, 900_000);
+});

@@ -1,0 +1,230 @@
+/**
+ * A Tessera process on this host, with the configuration, certificates and environment that the operator generates for
+ * its pod. Only host names and paths differ.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ports } from '@quorum-operator/common/base/names.ts';
+import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
+import { tesseraContainer } from '@quorum-operator/operator/controllers/tessera-node/build/containers.ts';
+import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/controllers/tessera-node/build/paths.ts';
+import type { TesseraPodPlan } from '@quorum-operator/operator/controllers/tessera-node/build/pod-plan.ts';
+import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
+import { hostNames, peerUrl, type TesseraFrame } from '@quorum-operator/operator/domain/tessera/frame.ts';
+import { encryptProperty } from '@quorum-operator/signer-sidecar/domain/unsealing/jasypt.ts';
+import {
+  localTessera,
+  peerTessera,
+  type SendRequest,
+  tesseraBySocket,
+} from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
+import { Introductions } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/introductions.ts';
+import { P2p } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/p2p.ts';
+import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/tessera.ts';
+import { pino } from 'pino';
+
+const now = new Date();
+const KEY = 'default';
+const base64 = (text = '') => Buffer.from(text, 'base64url').toString('base64');
+
+export class GeneratedTessera {
+  readonly folder = mkdtempSync(join(tmpdir(), 'tessera-generated-'));
+  readonly publicKey: string;
+  readonly #frame: TesseraFrame;
+  readonly #command: readonly string[];
+  readonly #ports = { p2p: 0, q2t: 0 };
+  #ca!: Ca;
+  #nodesCa!: Ca;
+  #own!: { cert: string; key: string };
+  #node!: { cert: string; key: string };
+  #env: Record<string, string> = {};
+  /** The container's start script, changed to exec its arguments. */
+  #script = '';
+  #child: ChildProcess | undefined;
+  /** The process's standard output and error. */
+  output = '';
+
+  private constructor(organization: string, command: readonly string[]) {
+    const namespace = `demo-${organization}`;
+    const name = `${organization}-tessera`;
+    const owner = { apiVersion: 'v1', kind: 'TesseraNode', metadata: { name, namespace, uid: 'u' } };
+    this.#frame = {
+      owner,
+      name,
+      namespace,
+      consortium: 'demo',
+      organization,
+      environment: 'Development',
+      clusterDomain: 'cluster.local',
+    };
+    this.#command = command;
+    const { d, x } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
+    this.publicKey = base64(x);
+    for (const path of ['config', 'tls', 'data', 'keys']) mkdirSync(join(this.folder, path));
+    this.#write(`keys/${KEY}.key`, JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
+    this.#write(`keys/${KEY}.pub`, this.publicKey);
+  }
+
+  /**
+   * Prepares one Tessera per organization, configured as peers.
+   * @param command the program, to which `-configfile FILE` is appended
+   */
+  static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedTessera[]> {
+    const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command));
+    for (const tessera of tesseras) await tessera.#createCertificates();
+    for (const tessera of tesseras) tessera.#configure(tesseras);
+    return tesseras;
+  }
+
+  start(): void {
+    const args = [...this.#command, '-configfile', join(this.folder, 'keys/config.json')];
+    const env = { PATH: process.env.PATH ?? '', JAVA_HOME: process.env.JAVA_HOME ?? '', ...this.#env };
+    const child = spawn('/bin/sh', ['-c', this.#script, 'tessera', ...args], { cwd: this.folder, env });
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', (chunk) => {
+        this.output += chunk;
+      });
+    }
+    this.#child = child;
+  }
+
+  async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
+    const child = this.#child;
+    if (!child || child.exitCode !== null || child.signalCode !== null) return;
+    child.kill(signal);
+    await once(child, 'exit');
+  }
+
+  async remove(): Promise<void> {
+    await this.stop();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** Client for the ThirdParty socket, as the Tessera sidecar uses it. */
+  get thirdParty(): Tessera {
+    return new Tessera(tesseraBySocket(this.socket));
+  }
+
+  get socket(): string {
+    return join(this.folder, 'tessera.sock');
+  }
+
+  get p2p(): P2p {
+    return new P2p(localTessera(`https://127.0.0.1:${this.#ports.p2p}`, () => this.#own));
+  }
+
+  introductions(others: readonly GeneratedTessera[]): Introductions {
+    const peers = others.map((other) => ({ name: other.#frame.name, url: other.#peerUrl }));
+    const cas = others.map((other) => other.#ca.certificatePem);
+    const ask = (url: string) =>
+      peerTessera(
+        url,
+        () => this.#own,
+        () => cas,
+      );
+    return new Introductions({ peers, p2p: this.p2p, clientFor: ask, log: pino({ level: 'silent' }) });
+  }
+
+  /** Client for one of Tessera's ports that presents a node's certificate. */
+  asNode(port: 'p2p' | 'q2t' = 'q2t'): SendRequest {
+    return peerTessera(
+      `https://localhost:${this.#ports[port]}`,
+      () => this.#node,
+      () => [this.#ca.certificatePem],
+    );
+  }
+
+  get #peerUrl(): string {
+    return `https://localhost:${this.#ports.p2p}/`;
+  }
+
+  #write(file: string, content: string | Buffer): string {
+    writeFileSync(join(this.folder, file), content);
+    return join(this.folder, file);
+  }
+
+  async #createCertificates(): Promise<void> {
+    // All CAs have the same name, as two organizations' own CAs might.
+    this.#ca = await createCa({ commonName: 'CA', now, days: 1 });
+    this.#nodesCa = await createCa({ commonName: 'nodes', now, days: 1 });
+    const subject = { commonName: this.#frame.name, dnsNames: [...hostNames(this.#frame), 'localhost'], now, days: 1 };
+    const own = await issueCertificate({
+      ...subject,
+      ca: this.#ca,
+      usages: ['server', 'client'],
+      keyKind: 'rsa',
+    });
+    const node = await issueCertificate({ ...subject, ca: this.#nodesCa, usages: ['client'] });
+    this.#own = { cert: own.certificatePem, key: own.keyPem };
+    this.#node = { cert: node.certificatePem, key: node.keyPem };
+    this.#write('tls/tls.crt', own.certificatePem);
+    this.#write('tls/tls.key', own.keyPem);
+    Object.assign(this.#ports, { p2p: await freePort(), q2t: await freePort() });
+  }
+
+  #configure(all: readonly GeneratedTessera[]): void {
+    const others = all.filter((other) => other !== this);
+    const plan: TesseraPlan = {
+      peers: others.map((other) => ({ name: other.#frame.name, url: peerUrl(other.#frame) })),
+      keys: [{ name: KEY, publicKey: this.publicKey, source: 'secretRef', secretName: 'key' }],
+      database: { kind: 'embedded' },
+      memberCas: all.map((one) => one.#ca.certificatePem),
+      nodesCa: this.#nodesCa.certificatePem,
+      privacyEnhancements: true,
+    };
+    const secret = configSecret(this.#frame, plan);
+    for (const [file, content] of Object.entries(secret.data!)) {
+      this.#write(`config/${file}`, Buffer.from(content, 'base64'));
+    }
+    const config = JSON.parse(this.#localize(Buffer.from(secret.data!['config.json']!, 'base64').toString(), all));
+    const masterSecret = randomBytes(32).toString('base64url');
+    config.jdbc.password = encryptProperty('of the embedded database', masterSecret);
+    this.#write('keys/config.json', JSON.stringify(config));
+    this.#takeContainer(this.#write('keys/master-secret', masterSecret));
+  }
+
+  /** Replaces the pod's paths and host names with local ones. */
+  #localize(text: string, all: readonly GeneratedTessera[]): string {
+    const paths = {
+      [tesseraPaths.config]: 'config',
+      [tesseraPaths.tls]: 'tls',
+      [tesseraPaths.keyFiles]: 'keys',
+    };
+    let here = text
+      .replace(`jdbc:h2:${tesseraPaths.data}/`, `jdbc:h2:${this.folder}/data/`)
+      .replace(THIRD_PARTY_SOCKET, this.socket);
+    for (const [inPod, path] of Object.entries(paths)) here = here.replaceAll(`"${inPod}/`, `"${this.folder}/${path}/`);
+    for (const one of all) {
+      for (const host of hostNames(one.#frame)) {
+        here = here
+          .replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.p2p}`)
+          .replaceAll(`//${host}:${ports.tesseraQ2T}`, `//localhost:${one.#ports.q2t}`);
+      }
+    }
+    return here
+      .replace(`//0.0.0.0:${ports.tesseraPeer}`, `//0.0.0.0:${this.#ports.p2p}`)
+      .replace(`//0.0.0.0:${ports.tesseraQ2T}`, `//0.0.0.0:${this.#ports.q2t}`);
+  }
+
+  /** Copies the environment and start script from the pod's Tessera container. */
+  #takeContainer(masterSecretFile: string): void {
+    const pod = {
+      images: { tessera: 'tessera', sidecar: 'sidecar' },
+      vaults: [],
+      password: { secretName: 'password', key: 'password' },
+    } as Partial<TesseraPodPlan> as TesseraPodPlan;
+    const { env, command } = tesseraContainer(this.#frame, pod);
+    const [, , script = '', program = ''] = command!;
+    this.#script = script.replace(THIRD_PARTY_SOCKET, this.socket).replace(`exec ${program} `, 'exec ');
+    this.#env = {
+      ...Object.fromEntries(env!.map(({ name, value }) => [name, value!])),
+      TESSERA_CONFIG_SECRET: masterSecretFile,
+    };
+  }
+}

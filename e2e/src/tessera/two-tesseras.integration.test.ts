@@ -1,0 +1,91 @@
+/**
+ * Runs two Tesseras with the operator's generated configuration: the stand-in, and real Tessera if TESSERA_BIN names
+ * its start script.
+ */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { GeneratedTessera } from './generated-tessera.ts';
+
+const binary = process.env.TESSERA_BIN;
+const standIn = [process.execPath, join(import.meta.dirname, '../../fixtures/tessera/main.ts')];
+const payload = Buffer.from('for bravo alone').toString('base64');
+/** Allows for a slow JVM start. */
+const pollOptions = { timeout: 120_000, interval: 250 };
+
+describe.each<[string, readonly string[] | undefined]>([
+  ['the stand-in for Tessera', standIn],
+  ['real Tessera (TESSERA_BIN)', binary === undefined ? undefined : [binary]],
+])('%s with the generated configuration', (_, command) => {
+  describe.skipIf(command === undefined)('as two processes', () => {
+    let tesseras: GeneratedTessera[] = [];
+    let alpha: GeneratedTessera;
+    let bravo: GeneratedTessera;
+
+    const up = async (tessera: GeneratedTessera) => {
+      tessera.start();
+      await vi.waitFor(async () => {
+        if (!(await tessera.thirdParty.up())) throw new Error(`it is not up: ${tessera.output.slice(-4_000)}`);
+      }, pollOptions);
+    };
+    const introduced = async (tessera: GeneratedTessera, to: GeneratedTessera) => {
+      const introductions = tessera.introductions([to]);
+      await expect.poll(() => introductions.ensure(true), pollOptions).toBe(true);
+    };
+    const kept = async (tessera: GeneratedTessera, hash: string) => {
+      const { status, text } = await tessera.asNode()(`/transaction/${encodeURIComponent(hash)}`);
+      return status === 200 ? (JSON.parse(text) as { payload: string }).payload : status;
+    };
+
+    beforeAll(async () => {
+      tesseras = await GeneratedTessera.prepare(['alpha', 'bravo'], command ?? []);
+      [alpha, bravo] = tesseras as [GeneratedTessera, GeneratedTessera];
+      for (const tessera of tesseras) await up(tessera);
+    }, 300_000);
+    afterAll(() => Promise.all(tesseras.map((tessera) => tessera.remove())));
+
+    test("the Tessera sidecar's clients see the keys and a reachable, writable database", async () => {
+      expect((await alpha.thirdParty.facts()).publicKeys).toEqual([alpha.publicKey]);
+      expect(await alpha.p2p.database(alpha.publicKey)).toEqual({ state: 'reachable' });
+      expect(await alpha.thirdParty.testWrite()).toBeUndefined();
+    });
+
+    test("delivers a payload over mutual TLS, and keeps it across the recipient's restart", async () => {
+      await introduced(alpha, bravo);
+      const body = JSON.stringify({ payload, from: alpha.publicKey, to: [bravo.publicKey] });
+      const { status, text } = await alpha.asNode()('/send', { body });
+      expect(status, text).toBe(201);
+      const { key } = JSON.parse(text) as { key: string };
+      expect(await kept(bravo, key)).toBe(payload);
+      await bravo.stop();
+      await up(bravo);
+      expect(await kept(bravo, key)).toBe(payload);
+    }, 300_000);
+
+    test('a payload with a privacyFlag reaches a peer that the sidecar has introduced', async () => {
+      // The peer's own announcement would replace the introduction within seconds.
+      const keys = [{ key: bravo.publicKey, url: (await bravo.p2p.partyInfo())!.url }];
+      const versions = JSON.parse((await bravo.asNode()('/version/api')).text) as string[];
+      for (const privacyFlag of [1, 2, 3]) {
+        await alpha.p2p.introduce({ url: keys[0]!.url, peers: [], keys }, versions);
+        const to = [bravo.publicKey];
+        const more = { 1: {}, 2: { mandatoryRecipients: to }, 3: { execHash: payload } }[privacyFlag];
+        const body = JSON.stringify({ payload, from: alpha.publicKey, to, privacyFlag, ...more });
+        const headers = { 'content-type': 'application/vnd.tessera-4.0+json' };
+        const { status, text } = await alpha.asNode()('/send', { body, headers });
+        expect(status, text).toBe(201);
+      }
+    });
+
+    test("restarts after SIGKILL with a socket that the pod's group can use", async () => {
+      await alpha.stop('SIGKILL');
+      await up(alpha);
+      expect(statSync(alpha.socket).mode & 0o777).toBe(0o770);
+    }, 300_000);
+
+    test("accepts a node's certificate at Q2T but not at P2P", async () => {
+      expect((await alpha.asNode('q2t')('/upcheck')).status).toBe(200);
+      await expect(alpha.asNode('p2p')('/upcheck')).rejects.toThrow();
+    });
+  });
+});

@@ -1,0 +1,60 @@
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { partial } from '@quorum-operator/common/test/manifests.ts';
+import { describe, expect, it } from 'vitest';
+import { restoreTestName } from './build/snapshot-restore-test.ts';
+import type { BackupObservation, VolumeSnapshot } from './observation.ts';
+import { evaluateSnapshot, testSnapshot } from './snapshot-restore-test.ts';
+
+const HASH = `0x${'ab'.repeat(32)}`;
+const node = (gcMode = 'Archive') => ({ spec: { gcMode }, status: { genesisHash: HASH } }) as never;
+
+describe('the restore test result of a snapshot', () => {
+  it("accepts a head at the node's last block, any head with gcMode Full, and a stand-in for geth", () => {
+    const shown = { shown: 'ChainData (VolumeSnapshot, opened at block 1000)' };
+    expect(evaluateSnapshot({ state: 'read', found: HASH, head: 1000 }, node(), 1000)).toEqual(shown);
+    expect(evaluateSnapshot({ state: 'read', found: HASH, head: 1000 }, node('Full'), 1200)).toEqual(shown);
+    expect(evaluateSnapshot({ state: 'unreadable', words: 'Fatal: the stand-in for geth' }, node(), 1)).toHaveProperty(
+      'shown',
+      expect.stringContaining('stand-in'),
+    );
+  });
+
+  it.each([
+    ['data that geth cannot open', { state: 'unreadable', words: 'Fatal: corrupted' }, 'Fatal: corrupted'],
+    ['data of another network', { state: 'read', found: '0x12', head: 1000 }, '0x12'],
+    ['data whose head was rewound because of lost state', { state: 'read', found: HASH, head: 3 }, 'state is 3'],
+  ] as const)('refuses %s', (_, report, message) => {
+    expect(evaluateSnapshot(report, node(), 1000)).toEqual({ refused: expect.stringContaining(message) });
+  });
+});
+
+describe('a snapshot that the storage driver cannot restore', () => {
+  const snapshot = partial<VolumeSnapshot>({ metadata: { name: 's', namespace: 'demo-alpha' } });
+  const observation = {
+    backup: {
+      metadata: { name: 'nightly', namespace: 'demo-alpha' },
+      spec: { restoreTest: true, chainData: { nodeRef: { name: 'm' } } },
+    },
+    nodes: [{ metadata: { name: 'm' } }],
+  } as unknown as BackupObservation;
+  const job = {
+    metadata: { name: restoreTestName('s'), namespace: 'demo-alpha', creationTimestamp: '2026-03-10T12:00:00Z' },
+  };
+  const unbound = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'unbound claims' };
+  const pod = {
+    metadata: { labels: { 'batch.kubernetes.io/job-name': restoreTestName('s') } },
+    status: { conditions: [unbound] },
+  };
+
+  it('is reported as not opened, with the reason, after ten minutes', async () => {
+    const deps = {
+      informers: { of: ({ kind }: ResourceType) => ({ get: () => job, list: () => (kind === 'Pod' ? [pod] : [job]) }) },
+    } as unknown as Parameters<typeof testSnapshot>[0];
+    const at = (minute: string) => testSnapshot(deps, observation, snapshot, new Date(`2026-03-10T12:${minute}:00Z`));
+    expect(await at('09')).toMatchObject({ finding: { kind: 'waiting', reason: 'SnapshotNotReady' } });
+    expect(await at('10')).toEqual({
+      shown: 'ChainData (VolumeSnapshot, not opened)',
+      unopened: expect.stringContaining('unbound claims'),
+    });
+  });
+});

@@ -1,0 +1,158 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
+import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { JOBS, PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { frameOf } from '../../domain/backup/frame.ts';
+import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
+import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { reasons } from '../../domain/reasons/backup.ts';
+import { podTrouble } from '../../domain/workload/pod.ts';
+import { withPodSettings } from '../../domain/workload/pod-settings.ts';
+import { RESTORE_TEST_COMPONENT, restoreTestName, snapshotRestoreTestJob } from './build/snapshot-restore-test.ts';
+import { chainClaim, sourceOf } from './cold-copy.ts';
+import type { Finding } from './decide.ts';
+import type { BackupObservation, VolumeSnapshot } from './observation.ts';
+import { blockOf } from './snapshot.ts';
+import { type Failure, failureOf } from './status.ts';
+
+/** Seconds to wait for the pod's volume. Drivers that first copy the whole snapshot take minutes. */
+const START_TIMEOUT_SECONDS = 600;
+/** Maximum length of a reason, which must fit into the backup Job's termination message. */
+const MAX_REASON_LENGTH = 300;
+
+type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+
+/** Progress of a snapshot's restore test. */
+export interface SnapshotRestoreTest {
+  /** Set while the test is running or after it failed. It keeps the backup from starting. */
+  readonly finding?: Finding | undefined;
+  /** Set if the snapshot failed the test. */
+  readonly failure?: Failure | undefined;
+  /** Description of the snapshot for the backup's list of contents. */
+  readonly shown?: string | undefined;
+  /** Reason why the snapshot could not be tested. The backup still runs, but is not verified. */
+  readonly unopened?: string | undefined;
+}
+
+/**
+ * Runs a Job in which geth opens a volume restored from the snapshot, before the backup starts. The Job remains until
+ * `removeRestoreTests` deletes it.
+ */
+export async function testSnapshot(
+  deps: Deps,
+  observation: BackupObservation,
+  snapshot: VolumeSnapshot,
+  now: Date,
+): Promise<SnapshotRestoreTest> {
+  const { backup, nodes } = observation;
+  const { name, namespace } = snapshot.metadata;
+  if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
+  const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
+  const job = deps.informers.of(JOBS).get({ namespace: namespace!, name: restoreTestName(name) });
+  const message = `The restore test is opening a volume restored from VolumeSnapshot ${name}.`;
+  const finding: Finding = { kind: 'waiting', reason: reasons.SnapshotNotReady, message };
+  if (!job) {
+    const plan = await planOf(deps, observation, snapshot, node);
+    const restoreTest = withPodSettings(snapshotRestoreTestJob(frameOf(backup), plan), backupPodSettings(deps, backup));
+    await deps.client.create(JOBS, restoreTest).catch((error: unknown) => {
+      // The Job may have just been created and not be cached yet.
+      if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+    });
+    return { finding };
+  }
+  const pod = podOf(deps, job);
+  const ended = stateOf(pod)?.terminated;
+  const report = ended?.message === undefined ? undefined : parseReport(ended.message);
+  if (report) {
+    const verdict = evaluateSnapshot(report, node, blockOf(snapshot));
+    if ('shown' in verdict) return verdict;
+    const refused = {
+      reason: reasons.RestoreFailed,
+      message: `VolumeSnapshot ${name} of ${node.metadata.name} cannot be restored: ${verdict.refused}`,
+    } as const;
+    return { finding: { kind: 'waiting', ...refused }, failure: failureOf(backup, name, refused, now) };
+  }
+  const why = ended
+    ? `the restore test container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`
+    : stuck(job, pod, now);
+  if (why === undefined) return { finding };
+  return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MAX_REASON_LENGTH) };
+}
+
+async function planOf(deps: Deps, observation: BackupObservation, snapshot: VolumeSnapshot, node: QuorumNode) {
+  const { name, namespace } = snapshot.metadata;
+  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace: namespace!, name: chainClaim(node) });
+  const storageClassName = claim?.spec?.storageClassName;
+  const size =
+    snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
+  const chain = sourceOf(observation, node, blockOf(snapshot));
+  return { snapshot: name, chain, size: String(size ?? '1Gi'), storageClassName };
+}
+
+function podOf({ informers }: Deps, job: Job): Pod | undefined {
+  const belongsToJob = ({ metadata }: KubeObject) =>
+    metadata.labels?.['batch.kubernetes.io/job-name'] === job.metadata.name;
+  return informers.of(PODS).list(job.metadata.namespace).find(belongsToJob);
+}
+
+function stateOf(pod: Pod | undefined): ContainerStatus['state'] {
+  return pod?.status?.containerStatuses?.[0]?.state;
+}
+
+/** Returns why the restore test cannot finish, or undefined if it still can. */
+function stuck(job: Job, pod: Pod | undefined, now: Date): string | undefined {
+  const conditions = job.status?.conditions ?? [];
+  const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
+  if (failed) return failed.message ?? 'the restore test Job failed';
+  const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
+  if (stateOf(pod)?.running || age < START_TIMEOUT_SECONDS * 1000) return undefined;
+  const trouble = pod && podTrouble(pod)?.message;
+  return `the restore test pod did not start within ${START_TIMEOUT_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
+}
+
+/** Matches the error of a stand-in for geth, which has no blocks. */
+const STAND_IN = /stand-in/i;
+
+/**
+ * Evaluates geth's report on a node's snapshot.
+ * @param block a block that the node had before the snapshot was taken
+ */
+export function evaluateSnapshot(
+  { state, found, head = 0, words: errorMessage = 'no error message' }: DataReport,
+  { spec, status }: Pick<QuorumNode, 'spec' | 'status'>,
+  block: number,
+): { readonly shown: string } | { readonly refused: string } {
+  if (state !== 'read') {
+    if (STAND_IN.test(errorMessage)) return { shown: 'ChainData (VolumeSnapshot; the image is a stand-in for geth)' };
+    return { refused: `geth cannot open the chain data: ${errorMessage}` };
+  }
+  const genesis = status?.genesisHash;
+  if (genesis !== undefined && found !== genesis)
+    return { refused: `its genesis hash is ${found ?? 'unknown'}, but the network has ${genesis}` };
+  // With gcMode Full, recent state is only in memory, so geth rewinds to the last state on disk.
+  if (head < block && spec.gcMode !== 'Full')
+    return { refused: `its last block with state is ${head}, but the node had reached block ${block}` };
+  return { shown: `ChainData (VolumeSnapshot, opened at block ${head})` };
+}
+
+/**
+ * Deletes restore test Jobs, and with them their ephemeral volumes.
+ * @param except the snapshot that is being tested
+ */
+export async function removeRestoreTests(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
+  const { name, namespace } = backup.metadata;
+  for (const { metadata } of deps.informers.of(JOBS).list(namespace)) {
+    const isRestoreTest =
+      metadata.labels?.[labels.component] === RESTORE_TEST_COMPONENT && metadata.labels[labels.instance] === name;
+    if (!isRestoreTest || metadata.deletionTimestamp || (except && metadata.name === restoreTestName(except))) continue;
+    await deps.client.delete(
+      JOBS,
+      { namespace: namespace!, name: metadata.name },
+      { uid: metadata.uid!, propagationPolicy: 'Background' },
+    );
+  }
+}

@@ -1,0 +1,125 @@
+import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
+import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
+import { fail, listed, pending, type Verdict } from '../control.ts';
+import type { NodeObservation, Observations, OrganizationObservation, TesseraObservation } from '../observations.ts';
+
+interface Named {
+  readonly name: string;
+}
+
+type All<S, T> =
+  | { readonly known: true; readonly at: Date; readonly value: readonly { readonly of: S; readonly value: T }[] }
+  | { readonly known: false; readonly verdict: Verdict };
+
+/** Reads the same observation from several objects. Fails if any is missing. */
+export function readAll<S extends Named, T>(
+  subjects: readonly S[],
+  of: (subject: S) => Reading<T> | undefined,
+  what: string,
+): All<S, T> {
+  const remedy = 'Check the pods and the log of the operator.';
+  if (subjects.length === 0) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
+  const readings = subjects.map((subject) => ({ of: subject, reading: of(subject) }));
+  const lacking = readings.filter(({ reading }) => reading === undefined || 'error' in reading);
+  if (lacking.length > 0) {
+    const why = lacking.map(
+      ({ of: { name }, reading }) => `${name}: ${reading && 'error' in reading ? reading.error : 'not observed yet'}`,
+    );
+    return { known: false, verdict: fail(`${what} cannot be observed for every pod`, remedy, listed(why, 4)) };
+  }
+  const value = readings.flatMap(({ of: subject, reading }) =>
+    reading !== undefined && 'value' in reading ? [{ of: subject, value: reading.value, at: reading.at }] : [],
+  );
+  return { known: true, value, at: new Date(Math.min(...value.map(({ at }) => at.getTime()))) };
+}
+
+/** Picks the status of the node with the newest block. A node that is cut off or syncing reports old state. */
+export function atHead<T extends { readonly value: NodeStatus }>(reported: readonly T[]): T | undefined {
+  return reported.toSorted((a, b) => (b.value.blockNumber ?? -1) - (a.value.blockNumber ?? -1))[0];
+}
+
+export function organizationOf(observed: Observations, name: string): OrganizationObservation | undefined {
+  return observed.organizations.find((organization) => organization.name === name);
+}
+
+/** Returns the node's address as geth reports it, in lower case. */
+export function addressOf({ status }: NodeObservation): string | undefined {
+  return status !== undefined && 'value' in status ? status.value.address?.toLowerCase() : undefined;
+}
+
+export function nodesOfOrganization(observed: Observations, organization: string): readonly NodeObservation[] {
+  return observed.nodes.filter((node) => node.organization === organization);
+}
+
+export function tesseraOf(observed: Observations, node: NodeObservation): TesseraObservation | undefined {
+  const { name, namespace = node.namespace } = node.declared.spec.tesseraRef ?? {};
+  return observed.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
+}
+
+/** Returns a node's reported status, which is empty if the node was not observed. */
+function reported({ status }: NodeObservation): Partial<NodeStatus> {
+  return status !== undefined && 'value' in status ? status.value : {};
+}
+
+/** Node keys and addresses that identify a peer as a member. */
+interface Members {
+  readonly keys: ReadonlySet<string | undefined>;
+  /** Validator addresses reported by any node. */
+  readonly validatorAddresses: ReadonlySet<string>;
+}
+
+/** Cache, so that members are computed once per round and not once per node. */
+const membersOf = new WeakMap<Observations, Members>();
+
+/**
+ * Collects the members: local nodes by their reported keys, remote nodes by their declared enodes, and all validators.
+ */
+function members(observed: Observations): Members {
+  const known = membersOf.get(observed);
+  if (known) return known;
+  const { organizations, validators } = observed.consortium.declared.spec;
+  const enodes = [
+    ...organizations.flatMap(({ remote }) => remote?.enodes ?? []),
+    ...validators.map(({ enode }) => enode),
+  ];
+  const found = {
+    keys: new Set([
+      ...observed.nodes.map((node) => reported(node).enodeId),
+      ...enodes.map((enode) => enode && parseEnode(enode)?.publicKey),
+    ]),
+    validatorAddresses: new Set(observed.nodes.flatMap((node) => reported(node).validators ?? [])),
+  };
+  membersOf.set(observed, found);
+  return found;
+}
+
+/** Fails if any of the nodes has a peer that is not a member. Otherwise returns undefined. */
+export function verifyPeersAreMembers(
+  nodes: readonly NodeObservation[],
+  observed: Observations,
+  evidence: string,
+  at: Date,
+): Verdict | undefined {
+  const { keys, validatorAddresses } = members(observed);
+  const nonMembers = nodes.flatMap((node) =>
+    (reported(node).peerIds ?? [])
+      .filter((id) => !keys.has(id) && !validatorAddresses.has(identityOfPublicKey(id).address))
+      .map((id) => `peer ${id.slice(0, 16)} of ${node.name}`),
+  );
+  if (nonMembers.length === 0) return undefined;
+  const remedy = 'Identify the peer, remove it with admin_removePeer, and find out why it was admitted.';
+  const shown = [evidence, listed(nonMembers)].filter(Boolean).join('; ');
+  const silent = observed.nodes.filter((node) => reported(node).enodeId === undefined).map(({ name }) => name);
+  const unknown = [...silent, ...observed.leaving];
+  if (unknown.length > 0) {
+    const who = `${shown}; unknown node keys: ${listed(unknown)}`;
+    return pending('a peer may be a starting or stopping node whose key is not known yet', remedy, who, at);
+  }
+  return fail('a peer is not a member of the consortium', remedy, shown, at);
+}
+
+/** Whether another organization has a node in this cluster that reports its key. */
+export function hasOtherOrganizations(organization: string, observed: Observations): boolean {
+  return observed.nodes.some((node) => node.organization !== organization && reported(node).enodeId !== undefined);
+}

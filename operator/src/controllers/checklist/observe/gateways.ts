@@ -1,0 +1,62 @@
+import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { Reading } from '../../../domain/backup/destination-checks.ts';
+import type { GatewayClient, GatewayTarget } from '../../../domain/gateway-client/client.ts';
+import type { GatewayObservation, TesseraStatusObservation } from '../observations.ts';
+import { parseMetrics } from './metrics-text.ts';
+import type { Readings } from './readings.ts';
+
+/** Maximum number of concurrent requests to gateways. */
+const CONCURRENCY = 16;
+
+/** Address of a gateway, and the cache key of its responses. */
+export interface GatewayAddress {
+  readonly name: string;
+  /** Identifies the pod, so that a replacement pod does not inherit cached responses. */
+  readonly pod: string;
+  readonly target: GatewayTarget;
+}
+
+/** Reads a gateway's evidence, status and metrics concurrently. */
+export async function queryGateway(
+  gateways: GatewayClient,
+  readings: Readings,
+  { name, pod, target }: GatewayAddress,
+): Promise<GatewayObservation> {
+  const [evidence, status, metrics] = await Promise.all([
+    readings.read(`evidence ${pod}`, () => gateways.evidence(target)),
+    readings.read(`status ${pod}`, () => gateways.status(target)),
+    readings.read(`metrics ${pod}`, async () => parseMetrics(await gateways.metrics(target))),
+  ]);
+  return { name, evidence, status, metrics };
+}
+
+/** Reads a Tessera sidecar's evidence and status. Its status has a different shape from a gateway's. */
+export async function queryTesseraSidecar(
+  gateways: GatewayClient,
+  readings: Readings,
+  { pod, target }: GatewayAddress,
+): Promise<{ evidence: Reading<Evidence>; status: Reading<TesseraStatusObservation> }> {
+  const [evidence, status] = await Promise.all([
+    readings.read(`evidence ${pod}`, () => gateways.evidence(target)),
+    readings.read(`status ${pod}`, async () => (await gateways.status(target)) as unknown as TesseraStatusObservation),
+  ]);
+  return { evidence, status };
+}
+
+/** Maps items with limited concurrency, keeping their order. */
+export async function mapConcurrently<T, R>(
+  items: readonly T[],
+  work: (item: T, index: number) => Promise<R>,
+): Promise<R[]> {
+  const results = new Array<R>(items.length);
+  let next = 0;
+  const worker = async () => {
+    while (next < items.length) {
+      const index = next;
+      next += 1;
+      results[index] = await work(items[index]!, index);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, worker));
+  return results;
+}

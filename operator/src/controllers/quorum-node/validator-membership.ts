@@ -1,0 +1,101 @@
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import type { Logger } from 'pino';
+import type { ControllerDeps } from '../../domain/deps.ts';
+import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
+import { nodesOf } from '../../domain/rollout/other-nodes.ts';
+import { takeVote } from '../../domain/voting/ballot.ts';
+import type { Ballot, Decision } from '../../domain/voting/decide.ts';
+import { progressText, tooFewText } from '../../domain/voting/messages.ts';
+import { CONFIRM_JOINING_ANNOTATION } from '../../domain/voting/remote-validators.ts';
+import { votingNodes } from '../../domain/voting/voters.ts';
+import { getCondition, type Verdict } from '../../runtime/conditions.ts';
+import { organizationsByAddress } from './deletion.ts';
+import { isDeclaredValidator, type NodeObservation } from './observation.ts';
+
+/**
+ * Returns the requeue delay during a vote, in seconds. A confirmation changes the node and triggers a reconcile anyway.
+ */
+export function voteRequeueSeconds({ kind }: Verdict): number {
+  return kind === 'stalled' ? 15 : 3;
+}
+
+/** Ready reasons of a vote in progress. They show a restarted operator that there are proposals to discard. */
+const UNDER_WAY: readonly string[] = [
+  reasons.VotingIn,
+  reasons.VotesMissing,
+  reasons.VotersUnreachable,
+  reasons.JoiningNeedsConfirmation,
+];
+
+/** Returns the vote needed to match the spec for a serving node, or undefined if there is none. */
+export function membershipGoal(
+  observation: Pick<NodeObservation, 'node' | 'consortium' | 'gateway'>,
+): Ballot['goal'] | undefined {
+  const { node, gateway } = observation;
+  const inSet = gateway?.status?.isValidator;
+  if (inSet === undefined || !node.status?.address) return undefined;
+  const before = getCondition(node.status.conditions, 'Ready')?.reason;
+  const underWay = UNDER_WAY.includes(before ?? '');
+  const declared = isDeclaredValidator(observation) && node.spec.role === 'Validator';
+  if (declared && (!inSet || underWay)) return 'in';
+  return underWay ? 'withdrawn' : undefined;
+}
+
+/** Converts the state of a vote to the node's Ready verdict. Returns undefined once the vote is done. */
+export function membershipVerdict(
+  decision: Decision,
+  goal: Ballot['goal'],
+  organizations: ReadonlyMap<string, string>,
+  { metadata }: Pick<QuorumNode, 'metadata'>,
+): Verdict | undefined {
+  const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
+  if (decision.kind === 'done') return undefined;
+  if (decision.kind === 'unknown') {
+    return progressing(reasons.VotersUnreachable, 'This node cannot be voted in because no validator is reachable.');
+  }
+  if (decision.kind === 'blocked') {
+    const { name, namespace } = metadata;
+    const command = `kubectl annotate quorumnode ${name} -n ${namespace} ${CONFIRM_JOINING_ANNOTATION}=${name} --overwrite`;
+    const message = `The node is declared as a validator but has not been voted in: ${tooFewText(decision.set.length, command)}`;
+    return { kind: 'stalled', reason: reasons.JoiningNeedsConfirmation, message };
+  }
+  if (decision.kind !== 'vote') {
+    const what = goal === 'in' ? 'The node was voted in' : 'The node is no longer declared as a validator';
+    return progressing(reasons.VotingIn, `${what}. Discarding the proposals.`);
+  }
+  const progress = progressText(decision.progress, organizations);
+  return decision.progress.given.length >= decision.progress.needed
+    ? progressing(reasons.VotingIn, `The node is declared as a validator and is being voted in: ${progress}.`)
+    : progressing(
+        reasons.VotesMissing,
+        `The node is declared as a validator but has not been voted in yet: ${progress}.`,
+      );
+}
+
+/** Votes a declared validator into the validator set. Joining removes no validator, so it needs no lock. */
+export class ValidatorMembership {
+  readonly #deps: ControllerDeps;
+
+  constructor(deps: ControllerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Takes one voting step for a serving node, which has peers and recent blocks. */
+  async reconcile({ node, consortium, gateway }: NodeObservation, log: Logger): Promise<Verdict | undefined> {
+    const goal = membershipGoal({ node, consortium, gateway });
+    const subject = node.status?.address;
+    if (!goal || !subject) return undefined;
+    const { informers, gateways } = this.#deps;
+    const nodes = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
+    const voters = votingNodes(informers, nodes);
+    const { name, annotations } = node.metadata;
+    const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;
+    const decision = await takeVote(gateways, { subject, goal, confirmed, voters }, log);
+    if (decision.kind === 'done' && goal === 'in') {
+      const message = `The node was voted in. The validator set now has ${decision.set.length} validators.`;
+      this.#deps.events.event(node, { type: 'Normal', reason: reasons.VotedIn, message, action: 'Vote' });
+    }
+    return membershipVerdict(decision, goal, organizationsByAddress(this.#deps, node), node);
+  }
+}

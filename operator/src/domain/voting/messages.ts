@@ -1,0 +1,127 @@
+import type { NewCondition } from '../../runtime/conditions.ts';
+import type { VotingReason } from '../reasons/voting.ts';
+import { type Decision, type Progress, SMALLEST_TOLERANT_SET } from './decide.ts';
+import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type PendingVote } from './remote-validators.ts';
+
+/**
+ * Formats a vote's progress, such as `2 votes (alpha, bravo), 3 required, no vote from delta`. Unknown validators
+ * appear by address.
+ */
+export function progressText({ needed, given, missing }: Progress, organizations: ReadonlyMap<string, string>): string {
+  const named = (addresses: readonly string[]) =>
+    addresses
+      .map((address) => organizations.get(address) ?? address)
+      .sort()
+      .join(', ');
+  const votes =
+    given.length > 0 ? `${given.length} ${given.length === 1 ? 'vote' : 'votes'} (${named(given)})` : 'no votes';
+  const none = missing.length > 0 ? `, no vote from ${named(missing)}` : '';
+  return `${votes}, ${needed} required${none}`;
+}
+
+/**
+ * Explains that a join needs confirmation because the set stays small.
+ * @param command the kubectl command that confirms it
+ */
+export function tooFewText(validators: number, command: string): string {
+  return `the validator set would grow to ${validators + 1}, and a network with fewer than ${SMALLEST_TOLERANT_SET} validators tolerates no failure. If more validators will follow, or this size is intended, confirm: ${command}`;
+}
+
+/** Progress or obstacle of one validator's vote. */
+export interface Finding {
+  readonly reason: VotingReason;
+  readonly message: string;
+}
+
+/** Outcome of a vote. `locked-out` means that it was skipped because another validator is being voted out. */
+export type VoteOutcome = Decision | { readonly kind: 'locked-out' };
+
+/**
+ * Describes the vote on a validator that has no QuorumNode in this cluster. Returns undefined if nothing is left to do.
+ */
+export function findingOf(
+  question: PendingVote,
+  answer: VoteOutcome,
+  consortium: string,
+  organizations: ReadonlyMap<string, string>,
+): Finding | undefined {
+  const { subject, goal, obstacle } = question;
+  const organization = organizations.get(subject);
+  const who = organization === undefined ? subject : `${subject} of ${organization}`;
+  const confirm = `kubectl annotate consortium ${consortium} ${CONFIRM_REMOVAL_ANNOTATION}=${subject} --overwrite`;
+  const found = (reason: VotingReason, message: string): Finding => ({ reason, message: `${who} ${message}` });
+  if (obstacle === 'not-connected')
+    return found(
+      'VotesMissing',
+      'is declared as a validator but has not been proposed yet: no node in this cluster is connected to a node with this address',
+    );
+  if (obstacle === 'never-declared')
+    return found(
+      'RemovalNeedsConfirmation',
+      `is in the validator set but was never declared in this Consortium. Declare it, or vote it out: ${confirm}`,
+    );
+  if (goal === 'withdrawn' || answer.kind === 'done' || answer.kind === 'settle') return undefined;
+  const change = goal === 'in' ? 'in' : 'out';
+  switch (answer.kind) {
+    case 'unknown':
+      return found('VotersUnreachable', `cannot be voted ${change}: no node in this cluster is reachable`);
+    case 'vote': {
+      const progress = progressText(answer.progress, organizations);
+      return answer.progress.given.length >= answer.progress.needed
+        ? found(goal === 'in' ? 'VotingIn' : 'VotingOut', `is being voted ${change}: ${progress}`)
+        : found('VotesMissing', `has not been voted ${change} yet: ${progress}`);
+    }
+    case 'locked-out':
+      return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');
+    case 'blocked':
+      if (goal === 'out') return blocked(answer, found, confirm);
+      return found(
+        'JoiningNeedsConfirmation',
+        `has not been voted in: ${tooFewText(answer.set.length, `kubectl annotate consortium ${consortium} ${CONFIRM_JOINING_ANNOTATION}=${subject} --overwrite`)}`,
+      );
+  }
+}
+
+function blocked(
+  { why, set }: Extract<Decision, { kind: 'blocked' }>,
+  found: (reason: VotingReason, message: string) => Finding,
+  confirm: string,
+): Finding {
+  const left = set.length - 1;
+  switch (why) {
+    case 'other-removal':
+      return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');
+    case 'would-halt':
+      return found(
+        'RemovalWouldHalt',
+        `cannot be voted out without halting the chain: too many of the other ${left} validators are not sealing blocks. Restore them first`,
+      );
+    case 'below-four':
+      return found(
+        'RemovalNeedsConfirmation',
+        `has not been voted out: only ${left} of ${set.length} validators would remain, and a network with fewer than ${SMALLEST_TOLERANT_SET} tolerates no failure. Add a validator first, or confirm the removal: ${confirm}`,
+      );
+  }
+}
+
+/** Reasons that need user action come first. */
+const URGENCY: readonly VotingReason[] = [
+  'RemovalNeedsConfirmation',
+  'JoiningNeedsConfirmation',
+  'RemovalWouldHalt',
+  'VotersUnreachable',
+  'VotesMissing',
+  'VotingOut',
+  'VotingIn',
+  'RemovalWaiting',
+];
+
+/** Consortium condition, present only while the chain's remote validators differ from the declared ones. */
+export const VALIDATORS_AGREED = 'ValidatorsAgreed';
+
+export function agreement(findings: readonly Finding[]): Omit<NewCondition, 'observedGeneration'> | undefined {
+  const sorted = findings.toSorted((a, b) => URGENCY.indexOf(a.reason) - URGENCY.indexOf(b.reason));
+  if (!sorted[0]) return undefined;
+  const message = sorted.map((finding) => finding.message).join('. ');
+  return { type: VALIDATORS_AGREED, status: 'False', reason: sorted[0].reason, message };
+}

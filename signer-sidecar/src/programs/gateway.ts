@@ -1,0 +1,163 @@
+/** The `door` subcommand: wires up the gateway, starts it without waiting for its dependencies, and shuts it down. */
+import { hostname } from 'node:os';
+import { type GatewayConfig, readGatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import { type LineOutput, noOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import type { Logger } from 'pino';
+import { DnsWatch } from '../adapters/dns.ts';
+import { StatusPoller } from '../adapters/geth/status-poller.ts';
+import { createLogger } from '../base/log.ts';
+import { Metrics } from '../base/metrics.ts';
+import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
+import { openForwarding } from '../domain/forward/open.ts';
+import { startLedger } from '../domain/ledger/run.ts';
+import { CANARY } from '../server/evidence/canary.ts';
+import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
+import { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
+import type { Gateway } from '../server/gateway/gateway.ts';
+import { nodeListens, nodeResponds, ProbeServer, warmUp } from '../server/ops/probes.ts';
+import { createOpsListener, createUserListener } from './gateway-listeners.ts';
+import { type SignerOverrides, startSigner } from './gateway-signer.ts';
+
+/** Time from a pod's deletion until every Kubernetes node has removed its endpoint. */
+const ENDPOINT_REMOVAL_MS = 5_000;
+
+/** Idle time that ends a drain in a pod. Long enough to catch clients that send one request per second. */
+const QUIET_MS = 1_500;
+
+/** Time to stop the HSM process and the database after the drain. With the drain it must fit the pod's grace period of 30 s. */
+const CLEANUP_MS = 5_000;
+
+/** A new pod waits this long for its signer before it reports ready without it. A node must not depend on the signer's database. */
+const WARM_UP_MS = 15_000;
+
+/** Replacement parts and timings, mostly for tests. */
+export interface GatewayOverrides extends SignerOverrides {
+  /** Output for ledger event lines. They are discarded by default. */
+  ledgerOutput?: LineOutput;
+  /** Disables the ledger observer, which sends its own requests to the node. */
+  ledger?: false;
+  tlsPollMs?: number;
+  /** Polling interval for the nodes. */
+  pollMs?: number;
+  drain?: Partial<DrainTimes>;
+  /** Minimum duration of the preStop hook. */
+  preStopMs?: number;
+  /** How long readiness waits for the signer after the start. Default: 0. */
+  warmUpMs?: number;
+}
+
+export interface RunningGateway {
+  ports: { door: number; ops: number; probes: number };
+  metrics: Metrics;
+  /** Moves clients to other gateways, finishes what is in flight, and stops the HSM and the database. Takes at most 29 s. */
+  stop(): Promise<void>;
+}
+
+/**
+ * @throws Error if a TLS file cannot be read or a port is taken; all other dependencies are awaited in the background
+ */
+export async function startGateway(
+  config: GatewayConfig,
+  log: Logger,
+  overrides: GatewayOverrides = {},
+): Promise<RunningGateway> {
+  let tls = readTlsFiles(config.tls);
+  const metrics = new Metrics();
+  const forwarding = openForwarding(config, () => tls, metrics, log, overrides);
+  const { state, own, close: closeForwarding } = forwarding;
+  const responds = nodeResponds(own);
+  const listens = config.upstream === null ? responds : nodeListens(config.upstream.http);
+  let serving: { door: Gateway; warm(): boolean } | undefined;
+  const probes = new ProbeServer({
+    ready: async () => serving?.warm() === true && (await responds()),
+    geth: listens,
+    preStop: async () => {
+      await serving?.door.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
+      return true;
+    },
+  });
+  const probesPort = await probes.listen(config.listen.probes);
+
+  const signing =
+    config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
+  const issuers = new FollowedIssuers(config.issuers, process.env[ISSUERS_FILE_VARIABLE], log);
+  const parts = { config, tls: () => tls, forwarding, signing, issuers, metrics, log };
+  const { listener: gateway, tracing } = createUserListener(parts, { ...defaultDrainTimes, ...overrides.drain });
+  const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
+  const dns = new DnsWatch();
+  const statusWithDns = { get: async () => ({ ...(await status.get()), ...dns.status() }) };
+  let listening = { users: config.listen.door.port, ops: config.listen.ops.port };
+  const ops = createOpsListener(parts, statusWithDns, () => listening);
+  const reload = (files: typeof tls) => {
+    gateway.reload(files);
+    ops.reload(files);
+    tls = files;
+  };
+  const watcher = new TlsWatcher(config.tls, tls, reload, log, overrides.tlsPollMs);
+  let nodeUp = false;
+  const watchNode = setInterval(async () => {
+    nodeUp = await responds();
+  }, overrides.pollMs ?? 5_000).unref();
+  metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
+  listening = { users: await gateway.listen(), ops: await ops.listen() };
+  serving = { door: gateway, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
+  const ports = { door: listening.users, ops: listening.ops, probes: probesPort };
+  const ledgerOutput = overrides.ledgerOutput ?? noOutput;
+  const ledger =
+    overrides.ledger === false
+      ? undefined
+      : startLedger({ config, chain: own, state, store: signing?.store, status, metrics, output: ledgerOutput, log });
+  log.info({ ports, node: config.node, signer: config.signer?.name }, 'gateway listening');
+
+  const stop = async () => {
+    log.info('stopping: moving clients to other gateways');
+    probes.drain();
+    clearInterval(watchNode);
+    dns.stop();
+    await gateway.drain();
+    await ledger?.stop();
+    await signing?.stop();
+    watcher.close();
+    issuers.close();
+    await ops.close();
+    await probes.close();
+    await tracing?.close();
+    await closeForwarding();
+    log.info('stopped');
+  };
+  return { ports, metrics, stop };
+}
+
+/** `door --config F`: runs until SIGTERM or SIGINT. */
+export async function runGateway(configFile: string): Promise<void> {
+  const config = readGatewayConfig(configFile);
+  const { consortium, organization, name, role } = config.node;
+  const writer = [consortium, organization, role === 'Signer' ? hostname() : name, Date.now().toString(36)].join('/');
+  const chained = new ChainedLog(process.stdout, writer, CANARY);
+  const log = createLogger(config.logging.level, 'door', chained);
+  // In a node's pod SIGTERM comes after geth has exited, and waiting then would keep a validator out of consensus.
+  // There geth's preStop hook has waited for the endpoint's removal.
+  const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };
+  const gateway = await startGateway(config, log, {
+    chained,
+    ledgerOutput: chained.output,
+    drain,
+    warmUpMs: WARM_UP_MS,
+  });
+  const signal = await new Promise<string>((resolve) => {
+    process.once('SIGTERM', resolve);
+    process.once('SIGINT', resolve);
+  });
+  log.info({ signal }, 'shutdown requested');
+  const forced = setTimeout(
+    () => {
+      log.error('shutdown timed out');
+      process.exit(1);
+    },
+    drain.maxMs + drain.graceMs + CLEANUP_MS,
+  );
+  await gateway.stop();
+  clearTimeout(forced);
+}

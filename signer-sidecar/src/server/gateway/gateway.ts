@@ -1,0 +1,402 @@
+/** The gateway's listener for users: HTTPS and WSS on one port. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { Logger } from 'pino';
+import { WebSocketServer } from 'ws';
+import { ResponseBudget, responseMemory } from '../../adapters/geth/response-budget.ts';
+import { accessProof } from '../../base/caller.ts';
+import { clientAddress } from '../../base/client-address.ts';
+import {
+  draining,
+  originDenied,
+  overloaded,
+  overShare,
+  type RpcError,
+  rateLimited,
+  toRpcError,
+  upstreamUnavailable,
+  wrongHttp,
+} from '../../base/errors.ts';
+import { type Identity, identityKey } from '../../base/identity.ts';
+import { type ParsedBody, parseBody } from '../../base/jsonrpc.ts';
+import { InFlight, RateLimiter } from '../../base/limits.ts';
+import type { Charge } from '../../base/memory-pool.ts';
+import type { Metrics } from '../../base/metrics.ts';
+import type { TlsFiles } from '../../base/tls-files.ts';
+import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
+import type { Nodes } from '../../domain/forward/nodes.ts';
+import type { Authenticator } from './authenticate.ts';
+import { BannedAddresses } from './bans.ts';
+import { hasSend } from './batch-steps.ts';
+import { refusalStatus } from './dialect.ts';
+import type { Dispatcher, HttpResponse, RpcCaller } from './dispatch.ts';
+import { Drain, type DrainTimes } from './drain.ts';
+import { bodyMemory, chargeParsed, MAX_BODY_COST, parsedCost, readChargedBody } from './request-body.ts';
+import { refusalText, refuseCalls, refuseMalformed, refuseUpgrade, write } from './response.ts';
+import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
+import { SUBSCRIPTION_LIMITS } from './subscriptions.ts';
+import { checkTarget, dialectOf, idempotencyKey, isRest, path, query } from './target.ts';
+import type { Tickets } from './tickets.ts';
+import { MAX_TOKEN_LENGTH } from './tokens.ts';
+import { UnreadResponses } from './unread.ts';
+import { WebSocketSession } from './websocket.ts';
+
+const MAX_WEBSOCKETS = 1024;
+/** Node.js's default header limit, reserved for the headers other than the token. */
+const OTHER_HEADERS_LENGTH = 16 * 1024;
+
+export interface GatewayParts {
+  config: GatewayConfig;
+  tls: TlsFiles;
+  authenticator: Authenticator;
+  /** Absent if this gateway has no database for tickets. */
+  tickets: Tickets | undefined;
+  disabled: DisabledUsers | undefined;
+  dispatcher: Dispatcher;
+  rest: RestRouter;
+  nodes: Nodes;
+  metrics: Metrics;
+  log: Logger;
+  drainTimes: DrainTimes;
+}
+
+/** Builds the TLS options that the listeners share, at startup and on reload. */
+export function tlsOptions(files: TlsFiles) {
+  return {
+    cert: files.cert,
+    key: files.key,
+    ca: [files.organizationCa, files.operatorCa],
+    minVersion: 'TLSv1.2' as const,
+  };
+}
+
+export class Gateway {
+  readonly #parts: GatewayParts;
+  readonly #server: Server;
+  readonly #subjects: RateLimiter;
+  readonly #inFlight: InFlight;
+  readonly #connected = new InFlight(MAX_WEBSOCKETS);
+  readonly #subscriptions = new InFlight(SUBSCRIPTION_LIMITS.perGateway);
+  readonly #bodies = bodyMemory();
+  readonly #maxBodyBytes: number;
+  readonly #unread: UnreadResponses;
+  readonly #sockets: WebSocketServer;
+  readonly #sessions = new Set<WebSocketSession>();
+  readonly #drain: Drain;
+
+  constructor(parts: GatewayParts) {
+    this.#parts = parts;
+    const { limits } = parts.config;
+    this.#subjects = new RateLimiter({ perSecond: limits.requestsPerSecond, burst: limits.burst });
+    this.#inFlight = new InFlight(limits.concurrency);
+    this.#unread = new UnreadResponses(responseMemory, parts.log);
+    this.#maxBodyBytes = Math.min(limits.maxBodyBytes, MAX_BODY_COST);
+    this.#sockets = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      perMessageDeflate: false,
+      autoPong: false,
+      maxPayload: this.#maxBodyBytes,
+      handleProtocols: (offered) => (offered.has('quorum-rpc') ? 'quorum-rpc' : false),
+    });
+    const { bans } = parts.authenticator;
+    this.#server = createServer({
+      ...tlsOptions(parts.tls),
+      IncomingMessage: WebSocketOnlyRequest,
+      blockList: new BannedAddresses(bans, () => parts.metrics.refused('banned')),
+      requestCert: true,
+      rejectUnauthorized: false, // A client certificate is optional. The authenticator verifies it if present.
+      handshakeTimeout: 10_000,
+      headersTimeout: 10_000,
+      requestTimeout: 60_000,
+      keepAliveTimeout: 65_000,
+      maxHeaderSize: MAX_TOKEN_LENGTH + OTHER_HEADERS_LENGTH,
+    });
+    this.#drain = new Drain(this.#server, parts.drainTimes);
+    this.#server.on('request', (request, response) => void this.#serve(request, response));
+    this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
+    parts.metrics.gauge('quorum_door_banned_addresses', 'Banned client addresses, whose connections are dropped.', () =>
+      bans.count(),
+    );
+    this.#server.on('tlsClientError', () => parts.metrics.refused('tls'));
+    this.#server.on('clientError', (error, socket) => {
+      parts.metrics.refused('http');
+      refuseMalformed(error, socket);
+    });
+    parts.metrics.gauge('quorum_door_in_flight', 'Requests in flight.', () => this.#inFlight.count);
+    parts.metrics.gauge('quorum_door_websockets', 'Open WebSockets.', () => this.#sessions.size);
+    parts.metrics.gauge(
+      'quorum_door_buffered_bytes',
+      'Bytes of requests and responses that are charged to the memory budget.',
+      () => this.#bodies.bytes + responseMemory.bytes,
+    );
+  }
+
+  /** @returns the bound port */
+  async listen(): Promise<number> {
+    const { host, port } = this.#parts.config.listen.door;
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', reject);
+      this.#server.listen(port, host, resolve);
+    });
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Applies the certificate and CAs to new connections. Throws if the files do not match each other. */
+  reload(files: TlsFiles): void {
+    this.#server.setSecureContext(tlsOptions(files));
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const started = performance.now();
+    try {
+      if (this.#cors(request, response) === 'answered') return;
+      if (isRest(request)) await this.#serveRest(request, response);
+      else {
+        checkTarget(request);
+        await this.#serveRpc(request, response);
+      }
+    } catch (thrown) {
+      this.#refuse(request, response, toRpcError(thrown));
+    } finally {
+      this.#parts.metrics.request(isRest(request) ? 'rest' : 'http', (performance.now() - started) / 1000);
+    }
+  }
+
+  async #serveRpc(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { authenticator, dispatcher, config } = this.#parts;
+    const { socket } = request;
+    const identity = await authenticator.identify(request);
+    if (identity.isNode) this.#drain.fromGateway(socket);
+    const user = limitKey(identity);
+    const reader = { user, hasSent: false };
+    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
+      const parsed = parseBody(await readChargedBody(request, this.#maxBodyBytes, charge), config.limits.maxBatch);
+      this.#spend(user, parsed.calls.length);
+      reader.hasSent = hasSend(parsed);
+      const access = accessProof(request);
+      const remoteAddress = clientAddress(socket);
+      const dialect = dialectOf(request);
+      const { stopWaiting } = this.#drain;
+      const caller = { identity, idempotencyKey: idempotencyKey(request), access, remoteAddress, dialect, stopWaiting };
+      return dispatcher.dispatch(parsed, caller, budget);
+    });
+    this.#drain.beforeResponse(response);
+    write(response, answer, { unread: this.#unread, reader });
+  }
+
+  async #serveRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { authenticator, rest } = this.#parts;
+    const { route, params } = rest.match(request.method ?? '', path(request));
+    const identity = await authenticator.identify(request);
+    const rules = checkScope(route, { identity }, path(request));
+    const user = limitKey(identity);
+    const reader = { user, hasSent: route.method !== 'GET' };
+    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
+      const body = parseRestBody(route, await readChargedBody(request, this.#maxBodyBytes, charge));
+      this.#spend(user, 1);
+      const {
+        status,
+        body: value,
+        headers,
+      } = await budget.run(async () =>
+        route.handle({
+          params,
+          query: query(request),
+          body,
+          caller: {
+            identity,
+            rules,
+            idempotencyKey: idempotencyKey(request),
+            access: accessProof(request),
+            remoteAddress: clientAddress(request.socket),
+            stopWaiting: this.#drain.stopWaiting,
+          },
+          remoteAddress: clientAddress(request.socket),
+          host: request.headers.host ?? '',
+        }),
+      );
+      const text = value === undefined ? '' : JSON.stringify(value);
+      if (!reader.hasSent) budget.keep(text.length);
+      return { status, body: text, headers };
+    });
+    this.#drain.beforeResponse(response);
+    write(response, answer, { unread: this.#unread, reader });
+  }
+
+  #spend(user: string | undefined, calls: number): void {
+    if (user === undefined) return;
+    const wait = this.#subjects.take(user, calls);
+    if (wait > 0) throw rateLimited(wait, 'subject');
+  }
+
+  /**
+   * Runs one request within the concurrency and memory limits. The caller must charge the response as unread before the
+   * next turn of the event loop.
+   */
+  async #counted<T>(user: string | undefined, work: (body: Charge, budget: ResponseBudget) => Promise<T>): Promise<T> {
+    enter(this.#inFlight, user, 'requests in flight');
+    const body = this.#bodies.open(user);
+    const budget = new ResponseBudget(user);
+    try {
+      return await work(body, budget);
+    } finally {
+      budget.close();
+      body.release();
+      this.#inFlight.leave(user);
+    }
+  }
+
+  #allowed(origin: string): boolean {
+    return this.#parts.config.cors.origins.includes(origin);
+  }
+
+  /** Refuses requests from unlisted origins outright, because a browser sends client certificates automatically. */
+  #cors(request: IncomingMessage, response: ServerResponse): 'answered' | 'goes on' {
+    const { origin } = request.headers;
+    if (origin === undefined) return 'goes on';
+    if (!this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
+    response.setHeader('access-control-allow-origin', origin);
+    response.setHeader('vary', 'origin');
+    if (request.method !== 'OPTIONS') return 'goes on';
+    this.#drain.beforeResponse(response);
+    response.writeHead(204, {
+      'access-control-allow-methods': 'GET, POST, PUT, DELETE',
+      'access-control-allow-headers': 'authorization, content-type, idempotency-key, quorum-session, quorum-password',
+      'access-control-max-age': '600',
+    });
+    response.end();
+    return 'answered';
+  }
+
+  #refuse(request: IncomingMessage, response: ServerResponse, error: RpcError): void {
+    const { metrics, log } = this.#parts;
+    metrics.refused(error.data.reason);
+    if (error.data.reason === 'internal') log.error({ err: error.cause }, 'unexpected error');
+    if (response.headersSent || response.destroyed) return;
+    // Drain a small body to keep the connection, since a new TLS handshake costs more. Close on a large one.
+    const small = Number(request.headers['content-length']) < 65_536;
+    // An aborted request has no socket.
+    const banned = this.#parts.authenticator.bans.isBanned(request.socket?.remoteAddress ?? '');
+    if (banned || (!request.complete && !small)) response.setHeader('connection', 'close');
+    this.#drain.beforeResponse(response);
+    if (!isRest(request)) {
+      const dialect = dialectOf(request);
+      write(response, { status: refusalStatus(dialect, error), body: refusalText(error, dialect), error });
+      return;
+    }
+    const { status, body } = problem(error);
+    write(response, {
+      status,
+      body: JSON.stringify(body),
+      error,
+      headers: { 'content-type': 'application/problem+json' },
+    });
+  }
+
+  async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    socket.on('error', () => socket.destroy());
+    const dialect = dialectOf(request);
+    try {
+      const { origin } = request.headers;
+      if (origin !== undefined && !this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
+      if (dialect === undefined) throw wrongHttp(404);
+      const identity = await this.#parts.authenticator.identify(request);
+      const access = identity.kind === 'ticket' ? undefined : accessProof(request);
+      if (socket.destroyed) return;
+      if (this.#drain.closed) throw draining();
+      const user = limitKey(identity);
+      enter(this.#connected, user, 'WebSockets');
+      socket.once('close', () => this.#connected.leave(user));
+      this.#sockets.handleUpgrade(request, socket, head, (client) =>
+        this.#open(client, socket, { identity, access, remoteAddress: clientAddress(request.socket), dialect }),
+      );
+    } catch (thrown) {
+      const error = toRpcError(thrown);
+      this.#parts.metrics.refused(error.data.reason);
+      refuseUpgrade(socket, error, dialect);
+    }
+  }
+
+  #open(client: import('ws').WebSocket, socket: Duplex, caller: RpcCaller): void {
+    const { identity, dialect } = caller;
+    const user = limitKey(identity);
+    const { config, tickets, disabled, dispatcher, metrics, nodes, log } = this.#parts;
+    const reader = { user, hasSent: false };
+    const { stopWaiting } = this.#drain;
+    const filters = dispatcher.filtersFor(caller);
+    const session: WebSocketSession = new WebSocketSession({
+      client,
+      socket,
+      identity,
+      reader,
+      shared: { bodies: this.#bodies, answers: responseMemory, subscriptions: this.#subscriptions },
+      openUpstream: () => nodes.openWebSocket(identity.isNode === true),
+      log,
+      answer: async (text, subscriptions, closing) => {
+        const started = performance.now();
+        let parsed: ParsedBody | undefined;
+        try {
+          const cost = parsedCost(text);
+          const calls = parseBody(text, config.limits.maxBatch);
+          parsed = calls;
+          if (closing) throw this.#drain.closed ? draining() : upstreamUnavailable(undefined);
+          this.#spend(user, calls.calls.length);
+          return await this.#counted(user, async (charge, budget) => {
+            chargeParsed(charge, cost);
+            reader.hasSent ||= hasSend(calls);
+            return (await dispatcher.dispatch(calls, { ...caller, subscriptions, filters, stopWaiting }, budget)).body;
+          });
+        } catch (thrown) {
+          const error = toRpcError(thrown);
+          return parsed === undefined ? refusalText(error, dialect) : refuseCalls(parsed, error, dialect);
+        } finally {
+          metrics.request('websocket', (performance.now() - started) / 1000);
+        }
+      },
+      onClose: () => {
+        this.#sessions.delete(session);
+        unfollow?.();
+        unfollowUser?.();
+        void filters?.close();
+      },
+    });
+    const unfollow = identity.ticket === undefined ? undefined : tickets?.follow(identity.ticket, () => session.end());
+    const unfollowUser =
+      identity.kind === 'token'
+        ? disabled?.follow(identity, () => session.close(1008, 'the user is disabled'))
+        : undefined;
+    this.#sessions.add(session);
+  }
+
+  /** Moves clients to other gateways ahead of a shutdown. Takes at least `minMs`. */
+  handOver(minMs: number): Promise<void> {
+    return this.#drain.handOver(minMs);
+  }
+
+  /** Moves clients to other gateways, finishes what is in flight, and closes. */
+  async drain(): Promise<void> {
+    await this.#drain.close({
+      end: () => {
+        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the gateway is shutting down');
+      },
+      busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
+    });
+    this.#sockets.close();
+  }
+}
+
+/** Returns the key for per-user limits. Undefined for another gateway, which has already limited its users. */
+function limitKey(identity: Identity): string | undefined {
+  return identity.isNode ? undefined : identityKey(identity);
+}
+
+/** Takes a slot. @throws RpcError if all slots are taken, or `user` has reached their share */
+function enter(slots: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
+  if (slots.enter(user)) return;
+  throw slots.count < slots.limit ? overShare(what, slots.limit) : overloaded(slots.limit);
+}

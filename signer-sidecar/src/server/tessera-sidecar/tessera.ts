@@ -1,0 +1,77 @@
+import type { SendRequest } from './http-client.ts';
+
+const TIMEOUT_MS = 2_000;
+/** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */
+const STORE_TIMEOUT_MS = 600_000;
+
+/** Client for the local Tessera's third-party server. */
+export class Tessera {
+  readonly #send: SendRequest;
+  readonly #sender: string | undefined;
+
+  /** @param sender public key for test writes, base64 */
+  constructor(send: SendRequest, sender?: string) {
+    this.#send = send;
+    this.#sender = sender;
+  }
+
+  /** Whether `GET /upcheck` returns 200 within two seconds. */
+  async up(): Promise<boolean> {
+    try {
+      await this.#get('/upcheck');
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Returns Tessera's raw metrics, or undefined if it does not respond. */
+  async metrics(): Promise<string | undefined> {
+    return this.#get('/metrics').catch(() => undefined);
+  }
+
+  /** Returns Tessera's version and public keys, omitting whichever request fails. */
+  async facts(): Promise<{ version?: string; publicKeys?: string[] }> {
+    const [version, keys] = await Promise.all([
+      this.#get('/version').catch(() => undefined),
+      this.#get('/keys').catch(() => undefined),
+    ]);
+    return {
+      ...(version === undefined ? {} : { version: version.trim().replaceAll('"', '') }),
+      ...(keys === undefined ? {} : { publicKeys: parseKeys(keys) }),
+    };
+  }
+
+  /**
+   * Stores a test payload that is never distributed. There is no other way to check that the database is writable.
+   * @returns the reason after a server error or no response; otherwise undefined
+   */
+  async testWrite(): Promise<string | undefined> {
+    const body = JSON.stringify({
+      payload: Buffer.from('looked at by its companion').toString('base64'),
+      from: this.#sender,
+    });
+    try {
+      const { status, text } = await this.#send('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
+      return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
+    } catch (error) {
+      return `a test write got no response: ${(error as Error).message}`;
+    }
+  }
+
+  async #get(path: string): Promise<string> {
+    const { status, text } = await this.#send(path, { timeoutMs: TIMEOUT_MS });
+    if (status !== 200) throw new Error(`${path} returned HTTP ${status}`);
+    return text;
+  }
+}
+
+/** Parses `{"keys":[{"key":"…"}]}`. */
+function parseKeys(text: string): string[] {
+  try {
+    const { keys } = JSON.parse(text) as { keys?: { key?: unknown }[] };
+    return (keys ?? []).map((entry) => entry.key).filter((key): key is string => typeof key === 'string');
+  } catch {
+    return [];
+  }
+}
