@@ -6,7 +6,7 @@ import {
   withoutTesseraRequirement,
 } from './effective-configuration.ts';
 import { genesisRejections } from './genesis-rejections.ts';
-import { configFields, DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } from './genesis-schema.ts';
+import { DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } from './genesis-schema.ts';
 import { validatorContract } from './genesis-validators.ts';
 import type { DecodeNotes, Rejection } from './go-json.ts';
 import type { JsonObject } from './json-members.ts';
@@ -21,9 +21,6 @@ export interface GenesisFlags extends TimingFlags {
   /** Decimal string. */
   readonly gasLimit?: string | undefined;
 }
-
-/** Keys of `config` that GoQuorum 24.4.1 reads, in lower case. */
-export const KNOWN_CONFIG_KEYS = new Set(Object.keys(configFields).map((key) => key.toLowerCase()));
 
 /** A block gas limit up to which a block is built within a block period (measured on small hosts). */
 const GAS_LIMIT_SAFE = 100_000_000;

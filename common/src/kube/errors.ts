@@ -83,10 +83,6 @@ export class KubeApiError extends Error {
   get isExpired(): boolean {
     return this.code === 410 || this.reason === 'Expired' || this.reason === 'Gone';
   }
-
-  get isTooManyRequests(): boolean {
-    return this.code === 429;
-  }
 }
 
 /** A request received no response: the connection failed or broke, or the request timed out. */

@@ -23,7 +23,6 @@ import type {
   Service,
   ServiceAccount,
   StatefulSet,
-  StorageClass,
 } from './manifests.ts';
 import type { KubeObject, ResourceType } from './types.ts';
 
@@ -78,7 +77,6 @@ export const CLUSTERROLES = resource<ClusterRole>(
   'ClusterRole',
   false,
 );
-export const STORAGECLASSES = resource<StorageClass>('storage.k8s.io', 'v1', 'storageclasses', 'StorageClass', false);
 export const LEASES = resource<Lease>('coordination.k8s.io', 'v1', 'leases', 'Lease');
 /** Events in the core API group, which the workload controllers write to. */
 export const CORE_EVENTS = resource<CoreEvent>('', 'v1', 'events', 'Event');

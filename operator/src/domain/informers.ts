@@ -12,22 +12,13 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { FIELD_MANAGER, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type {
-  ConfigMap,
   Job,
   KubeNode,
-  LimitRange,
   Namespace,
-  NetworkPolicy,
   PersistentVolumeClaim,
   Pod,
-  PodDisruptionBudget,
-  ResourceQuota,
-  Role,
-  RoleBinding,
   Secret,
-  Service,
   ServiceAccount,
-  StatefulSet,
 } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
@@ -164,18 +155,6 @@ export class Informers {
     return this.of(SECRETS);
   }
 
-  get configMaps(): InformerView<ConfigMap> {
-    return this.of(CONFIGMAPS);
-  }
-
-  get services(): InformerView<Service> {
-    return this.of(SERVICES);
-  }
-
-  get statefulSets(): InformerView<StatefulSet> {
-    return this.of(STATEFULSETS);
-  }
-
   get pods(): InformerView<Pod> {
     return this.of(PODS);
   }
@@ -184,36 +163,12 @@ export class Informers {
     return this.of(JOBS);
   }
 
-  get networkPolicies(): InformerView<NetworkPolicy> {
-    return this.of(NETWORKPOLICIES);
-  }
-
   get persistentVolumeClaims(): InformerView<PersistentVolumeClaim> {
     return this.of(PERSISTENTVOLUMECLAIMS);
   }
 
-  get podDisruptionBudgets(): InformerView<PodDisruptionBudget> {
-    return this.of(PODDISRUPTIONBUDGETS);
-  }
-
-  get roles(): InformerView<Role> {
-    return this.of(ROLES);
-  }
-
-  get roleBindings(): InformerView<RoleBinding> {
-    return this.of(ROLEBINDINGS);
-  }
-
   get serviceAccounts(): InformerView<ServiceAccount> {
     return this.of(SERVICEACCOUNTS);
-  }
-
-  get resourceQuotas(): InformerView<ResourceQuota> {
-    return this.of(RESOURCEQUOTAS);
-  }
-
-  get limitRanges(): InformerView<LimitRange> {
-    return this.of(LIMITRANGES);
   }
 
   /** Resolves when the cluster-wide caches have synced. */

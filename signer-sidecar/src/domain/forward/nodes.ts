@@ -175,11 +175,6 @@ export class Nodes implements ChainClient, CallForwarder {
     return this.#inOrder()[0];
   }
 
-  /** Whether any node is up and has reported a block. */
-  anyAvailable(): boolean {
-    return this.all().some(({ up, head }) => up && head !== undefined);
-  }
-
   /** Whether the local node is down or behind the others. */
   ownLags(): boolean {
     const best = bestHead(this.all());
