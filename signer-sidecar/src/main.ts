@@ -1,5 +1,7 @@
 /** Entry point of the signer-sidecar image. Each subcommand imports only what it needs. */
+
 import { parseArgs } from 'node:util';
+import { GATEWAY, INGRESS_PROBE, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
 
 const usage = `usage: signer-sidecar <subcommand>
@@ -35,7 +37,7 @@ async function run(argv: string[]): Promise<void> {
   if (subcommand === 'hsm-wait') {
     return (await import('./programs/hsm-check.ts')).runHsmWait(rest[0] ?? '', rest[1] ?? '{}');
   }
-  if (subcommand === 'outsider') {
+  if (subcommand === INGRESS_PROBE) {
     return (await import('./programs/ingress-probe.ts')).runIngressProbe(process.env.OUTSIDER_TARGETS ?? '');
   }
   if (subcommand === 'backup-look') {
@@ -47,10 +49,10 @@ async function run(argv: string[]): Promise<void> {
   const { config } = values;
   if (config === undefined) throw new Error(`--config FILE is missing\n${usage}`);
   switch (subcommand) {
-    case 'door':
+    case GATEWAY:
       (await import('./programs/heap.ts')).tuneHeap();
       return (await import('./programs/gateway.ts')).runGateway(config);
-    case 'companion':
+    case TESSERA_SIDECAR:
       return (await import('./programs/tessera-sidecar.ts')).runTesseraSidecar(config);
     case 'tessera-keys':
       return (await import('./programs/tessera-keys.ts')).runTesseraKeys(config);

@@ -1,7 +1,7 @@
 /** Builds the relay Job and interprets its pod's status. No I/O. */
 
 import { type PodSettings, RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
-import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
 import type { RelayPlacement } from './choose.ts';
@@ -57,7 +57,7 @@ export function relayJob(name: string, placement: RelayPlacement, image?: string
   const configured = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !RESERVED.test(key)));
   const container: Container = {
     name: 'relay',
-    image: image ?? containers.find((one) => one.name === 'door')?.image,
+    image: image ?? containers.find((one) => one.name === GATEWAY)?.image,
     imagePullPolicy: 'IfNotPresent',
     command: ['/usr/local/bin/node', '-e', RELAY_PROGRAM, placement.host, `${ports.door}`, `${RELAY_PORT}`],
     terminationMessagePolicy: 'FallbackToLogsOnError',

@@ -31,6 +31,13 @@ export const uids = {
   hsmDaemon: 10006,
 } as const;
 
+/** Released name of the gateway's container, subcommand, client port and configuration file. */
+export const GATEWAY = 'door';
+/** Released name of the Tessera sidecar's container, subcommand and configuration file. */
+export const TESSERA_SIDECAR = 'companion';
+/** Released name of the ingress probe's container and subcommand. */
+export const INGRESS_PROBE = 'outsider';
+
 /** Name of the container that runs an HSM vendor's client daemon. */
 export const HSM_DAEMON = 'hsm-daemon';
 
@@ -75,7 +82,7 @@ export const objectNames = {
    */
   ptmTls: (node: string, hash?: string) => (hash ? `${node}-ptm-${hash}-tls` : `${node}-ptm-tls`),
   peers: (node: string) => `${node}-peers`,
-  gateways: (signer: string) => `${signer}-doors`,
+  gateways: (signer: string) => `${signer}-${GATEWAY}s`,
   issuers: (gateway: string) => `${gateway}-issuers`,
   pin: (signer: string) => `${signer}-pin`,
   token: (signer: string) => `${signer}-token`,

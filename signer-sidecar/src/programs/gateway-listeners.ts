@@ -1,4 +1,5 @@
 /** Builds a gateway's two TLS listeners: one for users, and one for the operator and monitoring. */
+import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import type { StatusPoller } from '../adapters/geth/status-poller.ts';
@@ -76,7 +77,7 @@ export function createOpsListener(
     })),
     tls,
     listeners: () => [
-      { name: 'door', port: ports().users, mutual: false },
+      { name: GATEWAY, port: ports().users, mutual: false },
       { name: 'ops', port: ports().ops, mutual: true },
     ],
     gateway: { config, issuers: () => issuers.issuers, port: () => ports().users, tls, chain: own },

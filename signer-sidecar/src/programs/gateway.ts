@@ -1,5 +1,7 @@
 /** The `door` subcommand: wires up the gateway, starts it without waiting for its dependencies, and shuts it down. */
+
 import { hostname } from 'node:os';
+import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import { type GatewayConfig, readGatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
@@ -136,7 +138,7 @@ export async function runGateway(configFile: string): Promise<void> {
   const { consortium, organization, name, role } = config.node;
   const writer = [consortium, organization, role === 'Signer' ? hostname() : name, Date.now().toString(36)].join('/');
   const chained = new ChainedLog(process.stdout, writer, CANARY);
-  const log = createLogger(config.logging.level, 'door', chained);
+  const log = createLogger(config.logging.level, GATEWAY, chained);
   // In a node's pod SIGTERM comes after geth has exited, and waiting then would keep a validator out of consensus.
   // There geth's preStop hook has waited for the endpoint's removal.
   const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };

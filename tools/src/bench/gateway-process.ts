@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { policy } from '@quorum-operator/common/api/policies.ts';
+import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type {
   DatabaseConfig,
   GatewayConfig,
@@ -65,7 +66,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const [pki, issuer, port] = await Promise.all([TestPki.create(), makeIssuer(), freePort()]);
   const configFile = writeConfig(options, pki, issuer.config, port);
   const flags = [...(options.nodeFlags ?? []), ...profilingFlags()];
-  const command = [...(options.launcher ?? []), process.execPath, ...flags, PROGRAM, 'door', '--config', configFile];
+  const command = [...(options.launcher ?? []), process.execPath, ...flags, PROGRAM, GATEWAY, '--config', configFile];
   const child = spawn(command[0]!, command.slice(1), {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, ...environmentOfImage() },
@@ -130,7 +131,7 @@ function writeConfig(
     logging: { level: logLevel },
     signer: tokenSigner(token, { database, policiesFile }),
   });
-  const file = pki.file('door.json');
+  const file = pki.file(`${GATEWAY}.json`);
   writeFileSync(file, JSON.stringify(config));
   return file;
 }

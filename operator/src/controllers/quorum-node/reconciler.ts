@@ -1,6 +1,6 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
@@ -326,7 +326,7 @@ export class QuorumNodeReconciler {
       namespace: namespace!,
       name,
       label: GATEWAY_CONFIG_LABEL,
-      value: 'door',
+      value: GATEWAY,
     });
     await removeOldCertificates(this.#deps, observation);
   }
@@ -354,5 +354,5 @@ export class QuorumNodeReconciler {
 
 function gatewayRuns(pod: Pod): boolean {
   const statuses = pod.status?.initContainerStatuses ?? [];
-  return statuses.some((container) => container.name === 'door' && container.state?.running !== undefined);
+  return statuses.some((container) => container.name === GATEWAY && container.state?.running !== undefined);
 }

@@ -1,4 +1,4 @@
-import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -11,7 +11,7 @@ import { GATEWAYS_KEY, MEMBERS_KEY } from './peers.ts';
 
 /** Mount paths in the gateway's container. */
 export const gatewayPaths = {
-  config: '/etc/quorum/door',
+  config: `/etc/quorum/${GATEWAY}`,
   tls: '/etc/quorum/tls',
   operatorCa: '/etc/quorum/operator-ca',
   organizationCa: '/etc/quorum/organization-ca',
@@ -23,7 +23,7 @@ export const gatewayPaths = {
   databaseCa: '/etc/quorum/database-ca',
   policies: '/etc/quorum/policies',
   transactionManagerTls: '/etc/quorum/ptm-tls',
-  gateways: '/etc/quorum/doors',
+  gateways: `/etc/quorum/${GATEWAY}s`,
   issuers: '/etc/quorum/issuers',
   softhsm: '/run/softhsm',
   database: '/var/lib/quorum',
@@ -130,7 +130,7 @@ export function gatewayConfig(frame: NodeFrame, plan: GatewayPlan): GatewayConfi
     evidence: {
       processes: [
         { container: 'geth', uid: uids.geth, command: 'geth' },
-        { container: 'door', uid: uids.sidecar, command: 'main.mjs' },
+        { container: GATEWAY, uid: uids.sidecar, command: 'main.mjs' },
         ...daemonProcesses(plan.signer?.module),
       ],
     },
@@ -241,9 +241,9 @@ export function gatewayConfigSecret(frame: NodeFrame, plan: GatewayPlan): Secret
       kind: 'Secret',
       name: gatewayConfigName(frame.name, config),
       namespace: frame.namespace,
-      labels: { ...frameLabels(frame), [GATEWAY_CONFIG_LABEL]: 'door' },
+      labels: { ...frameLabels(frame), [GATEWAY_CONFIG_LABEL]: GATEWAY },
       owner: frame.owner,
     },
-    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': stableJson(config) }) },
+    { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(config) }) },
   );
 }

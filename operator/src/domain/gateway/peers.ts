@@ -1,4 +1,4 @@
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
@@ -8,7 +8,7 @@ import { manifest } from '../workload/manifest.ts';
 import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 
 /** ConfigMap key that lists the organization's other gateways. */
-export const GATEWAYS_KEY = 'doors.json';
+export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 
 /**
  * Renders `doors.json`: the organization's other gateways, which a gateway fails over to when its geth is down or

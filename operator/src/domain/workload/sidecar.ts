@@ -1,4 +1,4 @@
-import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import { type GATEWAY, ports, type TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container, EnvVar, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from './hardened-command.ts';
 import { REPORT_ERRORS } from './log-error.ts';
@@ -6,7 +6,7 @@ import { containerResources, type Environment } from './resources.ts';
 import { containerSecurityContext } from './security.ts';
 
 export interface SidecarOptions {
-  readonly name: 'door' | 'companion';
+  readonly name: typeof GATEWAY | typeof TESSERA_SIDECAR;
   readonly image: string;
   readonly configFile: string;
   readonly environment: Environment;

@@ -1,3 +1,4 @@
+import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, MAX_AGE, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations, SignerObservation } from '../observations.ts';
 import { listenersVerdict } from './listeners.ts';
@@ -20,6 +21,6 @@ function verify(subject: NodeObservation | SignerObservation, { now }: Observati
     const { listeners } = evidence.value;
     if (listeners === undefined)
       return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
-    return listenersVerdict(listeners, ['door', 'ops'], now, evidence.at);
+    return listenersVerdict(listeners, [GATEWAY, 'ops'], now, evidence.at);
   });
 }

@@ -1,4 +1,4 @@
-import { HSM_DAEMON } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, HSM_DAEMON, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, listed, MAX_AGE, read, type Verdict } from '../control.ts';
 import type { ReplicaObservation } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
@@ -16,9 +16,9 @@ export const hostHardened: Control = {
 
 /** Containers that each kind of running pod is expected to have. */
 const DECLARED = {
-  QuorumNode: ['geth', 'door'],
-  TesseraNode: ['tessera', 'companion'],
-  HsmSigner: ['door'],
+  QuorumNode: ['geth', GATEWAY],
+  TesseraNode: ['tessera', TESSERA_SIDECAR],
+  HsmSigner: [GATEWAY],
 } as const satisfies Record<WithPods['kind'], readonly string[]>;
 
 const REMEDY = 'Delete the pod. It is recreated from the spec. The audit log of the API server shows who changed it.';

@@ -1,3 +1,4 @@
+import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type { HandshakeEvidence, ListenerEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { fail, pass, type Verdict } from '../control.ts';
 
@@ -5,7 +6,7 @@ import { fail, pass, type Verdict } from '../control.ts';
 const MIN_VALID_DAYS = 3;
 
 /** Sidecars report the gateway's listener as `door`. */
-const portName = (listener: string) => `the ${listener === 'door' ? 'gateway' : listener} port`;
+const portName = (listener: string) => `the ${listener === GATEWAY ? 'gateway' : listener} port`;
 
 /** Describes a problem with a TLS port, or returns undefined. */
 export function wrongWithListener(listener: ListenerEvidence, now: Date): string | undefined {

@@ -1,8 +1,8 @@
-import { GROUP, labels, MANAGED_BY, uids } from '@quorum-operator/common/base/names.ts';
+import { GROUP, INGRESS_PROBE, labels, MANAGED_BY, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { containerSecurityContext, podDefaults } from '../../../domain/workload/security.ts';
 
-export const INGRESS_PROBE_NAME = 'quorum-outsider';
+export const INGRESS_PROBE_NAME = `quorum-${INGRESS_PROBE}`;
 /** Label for the consortium that is probed. The probe pod must not have the consortium's own label. */
 export const PROBED_CONSORTIUM_LABEL = `${GROUP}/outsider-of`;
 
@@ -40,10 +40,10 @@ export function ingressProbeJob({ name, namespace, image, consortium, targets }:
           restartPolicy: 'Never',
           containers: [
             {
-              name: 'outsider',
+              name: INGRESS_PROBE,
               image,
               imagePullPolicy: 'IfNotPresent',
-              command: ['/usr/local/bin/node', '/app/main.mjs', 'outsider'],
+              command: ['/usr/local/bin/node', '/app/main.mjs', INGRESS_PROBE],
               env: [
                 {
                   name: 'OUTSIDER_TARGETS',

@@ -1,4 +1,4 @@
-import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
@@ -19,7 +19,7 @@ export function signerService(frame: SignerFrame): Service {
         type: 'ClusterIP',
         ipFamilyPolicy: 'PreferDualStack',
         selector: { [labels.signer]: frame.name },
-        ports: [{ name: 'door', port: ports.door, targetPort: ports.door, protocol: 'TCP' }],
+        ports: [{ name: GATEWAY, port: ports.door, targetPort: ports.door, protocol: 'TCP' }],
       },
     },
   );

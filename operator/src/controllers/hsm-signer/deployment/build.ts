@@ -1,4 +1,4 @@
-import { labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfigInput, OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type {
   Affinity,
@@ -106,15 +106,15 @@ export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secr
     upstream: null,
     evidence: {
       processes: [
-        { container: 'door', uid: uids.sidecar, command: 'main.mjs' },
+        { container: GATEWAY, uid: uids.sidecar, command: 'main.mjs' },
         ...daemonProcesses(plan.signer?.module),
       ],
     },
   };
   const metadata = head(frame, 'v1', 'Secret', gatewayConfigName(frame.name, signerConfig));
   return manifest(
-    { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: 'door' } },
-    { type: 'Opaque', immutable: true, data: base64Values({ 'door.json': stableJson(signerConfig) }) },
+    { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: GATEWAY } },
+    { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(signerConfig) }) },
   );
 }
 
@@ -137,19 +137,19 @@ export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, gatew
 function podSpec(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string): PodSpec {
   // The gateway is the pod's main container here, not a native sidecar.
   const { restartPolicy: _, ...container } = sidecarContainer({
-    name: 'door',
+    name: GATEWAY,
     image: plan.sidecarImage,
-    configFile: `${gatewayPaths.config}/door.json`,
+    configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
     environment: frame.environment,
     env: [issuersVariable],
-    ports: [{ name: 'door', containerPort: ports.door }],
+    ports: [{ name: GATEWAY, containerPort: ports.door }],
     mounts: [
-      { name: 'door-config', mountPath: gatewayPaths.config, readOnly: true },
+      { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,
       { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
       { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
       { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
-      { name: 'doors', mountPath: gatewayPaths.gateways, readOnly: true },
+      { name: `${GATEWAY}s`, mountPath: gatewayPaths.gateways, readOnly: true },
       { name: 'door-tmp', mountPath: '/tmp' },
       ...signerMounts(plan.volumes),
     ],
@@ -161,12 +161,12 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string
     initContainers: moduleContainers(frame.environment, plan.volumes.module),
     containers: [container],
     volumes: [
-      secret('door-config', gatewaySecret),
+      secret(`${GATEWAY}-config`, gatewaySecret),
       issuersVolume(frame.name),
       secret('tls', objectNames.tls(frame.name)),
       configMap('operator-ca', objectNames.operatorCa),
       configMap('organization-ca', objectNames.organizationCa),
-      configMap('doors', objectNames.gateways(frame.name)),
+      configMap(`${GATEWAY}s`, objectNames.gateways(frame.name)),
       { name: 'door-tmp', emptyDir: { sizeLimit: '64Mi' } },
       ...signerVolumes(plan.volumes),
     ],

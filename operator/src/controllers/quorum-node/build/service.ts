@@ -1,4 +1,4 @@
-import { ports } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
@@ -26,7 +26,7 @@ export function gatewayService(frame: NodeFrame): Service {
         publishNotReadyAddresses: true,
         selector: frameSelector(frame),
         ports: [
-          { name: 'door', port: ports.door, targetPort: ports.door, protocol: 'TCP' },
+          { name: GATEWAY, port: ports.door, targetPort: ports.door, protocol: 'TCP' },
           { name: 'ops', port: ports.ops, targetPort: ports.ops, protocol: 'TCP' },
         ],
       },

@@ -1,4 +1,4 @@
-import { objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
 import type {
   Container,
   PodSpec,
@@ -155,14 +155,14 @@ function podSpec(frame: NodeFrame, plan: PodPlan): PodSpec {
 
 function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
   return sidecarContainer({
-    name: 'door',
+    name: GATEWAY,
     image: plan.images.sidecar,
-    configFile: `${gatewayPaths.config}/door.json`,
+    configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
     environment: frame.environment,
     env: [issuersVariable],
-    ports: [{ name: 'door', containerPort: ports.door }],
+    ports: [{ name: GATEWAY, containerPort: ports.door }],
     mounts: [
-      { name: 'door-config', mountPath: gatewayPaths.config, readOnly: true },
+      { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,
       { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
       { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
@@ -188,7 +188,7 @@ function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
     { name: 'keystore', emptyDir: { sizeLimit: '1Mi' } },
     { name: 'geth-tmp', emptyDir: { sizeLimit: '64Mi' } },
     ...(plan.tesseraSecret ? [secret(TESSERA_TLS_VOLUME, plan.tesseraSecret)] : []),
-    secret('door-config', plan.gatewayConfigSecret),
+    secret(`${GATEWAY}-config`, plan.gatewayConfigSecret),
     issuersVolume(frame.name),
     secret('tls', objectNames.tls(frame.name)),
     configMap('operator-ca', objectNames.operatorCa),

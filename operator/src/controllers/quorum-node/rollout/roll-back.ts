@@ -1,5 +1,5 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, labels } from '@quorum-operator/common/base/names.ts';
 import type { PodSpec, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONTROLLERREVISIONS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
@@ -27,7 +27,7 @@ export function imagesApplied(statefulSet: StatefulSet | undefined): string {
 export function imagesIn(spec: PodSpec | undefined): string {
   const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
-  return imagesKey({ geth: image('geth'), sidecar: image('door') });
+  return imagesKey({ geth: image('geth'), sidecar: image(GATEWAY) });
 }
 
 /** Hashes the user's settings for the pod. Certificate renewals and similar changes do not affect the hash. */

@@ -1,4 +1,4 @@
-import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -53,7 +53,7 @@ export function tesseraSidecarConfig(frame: TesseraFrame, plan: TesseraPlan): Te
     evidence: {
       processes: [
         { container: 'tessera', uid: uids.tessera },
-        { container: 'companion', uid: uids.sidecar, command: 'main.mjs' },
+        { container: TESSERA_SIDECAR, uid: uids.sidecar, command: 'main.mjs' },
       ],
     },
   };
@@ -102,7 +102,7 @@ export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysC
 }
 
 export const CONFIG_LABEL = 'quorum-operator.io/config';
-const TESSERA_SIDECAR_FILE = 'companion.json';
+const TESSERA_SIDECAR_FILE = `${TESSERA_SIDECAR}.json`;
 export const KEYS_FILE = 'keys.json';
 
 /**

@@ -1,4 +1,4 @@
-import { ports, uids } from '@quorum-operator/common/base/names.ts';
+import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container, EnvVar, Probe, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
@@ -162,13 +162,13 @@ export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan)
 
 export function tesseraSidecarContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   return sidecarContainer({
-    name: 'companion',
+    name: TESSERA_SIDECAR,
     image: plan.images.sidecar,
-    configFile: `${tesseraSidecarPaths.config}/companion.json`,
+    configFile: `${tesseraSidecarPaths.config}/${TESSERA_SIDECAR}.json`,
     environment: frame.environment,
     ports: [],
     mounts: [
-      { name: 'companion-config', mountPath: tesseraSidecarPaths.config, readOnly: true },
+      { name: `${TESSERA_SIDECAR}-config`, mountPath: tesseraSidecarPaths.config, readOnly: true },
       { name: 'tls', mountPath: tesseraSidecarPaths.tls, readOnly: true },
       { name: 'operator-ca', mountPath: tesseraSidecarPaths.operatorCa, readOnly: true },
       { name: 'organization-ca', mountPath: tesseraSidecarPaths.organizationCa, readOnly: true },

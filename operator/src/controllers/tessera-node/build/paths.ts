@@ -1,4 +1,6 @@
 /** Mount paths in the Tessera container. */
+import { TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
+
 export const tesseraPaths = {
   config: '/config',
   tls: '/tls',
@@ -27,7 +29,7 @@ export const keysPaths = {
 } as const;
 
 export const tesseraSidecarPaths = {
-  config: '/etc/quorum/companion',
+  config: `/etc/quorum/${TESSERA_SIDECAR}`,
   tls: '/etc/quorum/tls',
   operatorCa: '/etc/quorum/operator-ca',
   organizationCa: '/etc/quorum/organization-ca',

@@ -1,4 +1,4 @@
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { objectNames, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { vaultKinds } from '../../../domain/tessera/vaults.ts';
@@ -42,7 +42,7 @@ export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
     { name: 'keys-tmp', emptyDir: { sizeLimit: '16Mi' } },
     ...(plan.driver ? [{ name: 'driver', emptyDir: { sizeLimit: '32Mi' } }] : []),
     { name: 'tessera-tmp', emptyDir: { sizeLimit: '256Mi' } },
-    secret('companion-config', plan.configSecret, sameNames(['companion.json'])),
+    secret(`${TESSERA_SIDECAR}-config`, plan.configSecret, sameNames([`${TESSERA_SIDECAR}.json`])),
     configMap(objectNames.operatorCa),
     configMap(objectNames.organizationCa),
     configMap(objectNames.membersCa),
