@@ -58,6 +58,7 @@ export type Secret = Manifest<'Secret', k8s.V1Secret>;
 export type Service = Manifest<'Service', k8s.V1Service, 'spec'>;
 export type ServiceAccount = Manifest<'ServiceAccount', k8s.V1ServiceAccount>;
 export type StatefulSet = Manifest<'StatefulSet', k8s.V1StatefulSet, 'spec'>;
+export type StorageClass = Manifest<'StorageClass', k8s.V1StorageClass>;
 
 /** The built-in kinds that the operator's builders return. `kind` discriminates the union. */
 export type BuiltIn =
