@@ -36,10 +36,7 @@ const programs = {
   'fixture-vault': { entry: 'e2e/fixtures/vault/main.ts' },
 };
 
-/**
- * Packages that stay outside the bundle. `keep` selects the files needed at run time, and `with` lists the packages
- * that they load.
- */
+/** Packages outside the bundle. `keep` selects their run-time files, and `with` lists the packages that they load. */
 const external = {
   pkcs11js: { keep: (file) => /^(package\.json|LICENSE|index\.js|build\/Release\/pkcs11\.node)$/.test(file) },
   secp256k1: {
@@ -271,7 +268,7 @@ function copyBinary(source, folder) {
   result.native.push(path.relative(out, target));
 }
 
-/** Locates the anvil binary, which has one npm package per platform. */
+/** anvil has one npm package per platform. */
 function anvil() {
   const name = `@foundry-rs/anvil-linux-${process.arch === 'x64' ? 'amd64' : process.arch}`;
   try {

@@ -100,9 +100,7 @@ function missingWithoutDocker(given) {
 const LOCAL_CLUSTER = ['kube-apiserver', 'kubelet', 'coredns', 'kube-network-policies'];
 const IN_CONDA_FORGE = ['kubectl', 'helm', 'kube-apiserver', 'kubelet', 'coredns'];
 
-/**
- * Checks the same sources as `ensurePrograms` in common/test/programs/tools.ts: the cache, PATH, conda-forge and Go.
- */
+/** Checks the sources of `ensurePrograms` (common/test/programs/tools.ts): the cache, PATH, conda-forge and Go. */
 function missingTools(programs) {
   const cache = env.QUORUM_OPERATOR_CACHE || join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorum-operator');
   const folders = existsSync(join(cache, 'bin')) ? readdirSync(join(cache, 'bin')) : [];

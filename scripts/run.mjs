@@ -48,18 +48,14 @@ function ensureCompiler() {
   if (result.status !== 0) fail(`could not install ${missing.join(', ')}; run: ${line}`);
 }
 
-/**
- * Uses the running Node.js's headers so that node-gyp need not download any. With N-API, their version does not matter.
- */
+/** Use the running Node.js's headers, so that node-gyp downloads none. With N-API, any version works. */
 function headerSettings() {
   if (process.env.npm_config_nodedir) return {};
   const prefix = dirname(dirname(process.execPath));
   return existsSync(join(prefix, 'include', 'node', 'node_api.h')) ? { npm_config_nodedir: prefix } : {};
 }
 
-/**
- * The binding must load on Debian 12. With g++'s default _GNU_SOURCE, it would need symbols from glibc 2.38 or newer.
- */
+/** The binding must load on Debian 12. With g++'s default _GNU_SOURCE, it would need glibc 2.38 or newer. */
 function compilerSettings() {
   if (process.platform !== 'linux') return {};
   const flags = [process.env.CXXFLAGS, '-U_GNU_SOURCE', '-D_DEFAULT_SOURCE', '-D_XOPEN_SOURCE=700'];

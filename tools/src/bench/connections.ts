@@ -73,7 +73,6 @@ export class Connections implements Disposable {
     this.#head = ['POST / HTTP/1.1', 'host: localhost', 'content-type: application/json', ...headers, ''].join('\r\n');
   }
 
-  /** Resolves when all handshakes are done. */
   static async open(endpoint: Endpoint, count: number): Promise<Connections> {
     const { port, ca } = endpoint;
     const one = async () => {
@@ -103,7 +102,7 @@ export class Connections implements Disposable {
     }
   }
 
-  /** @returns the JSON-RPC result @throws Error if the response has none */
+  /** Returns the JSON-RPC result, or throws if the response has none. */
   async result<Result>(body: string, header?: string): Promise<Result> {
     const text = await this.post(body, header);
     const { result } = JSON.parse(text) as { result?: Result };

@@ -5,10 +5,7 @@ export interface Goal {
   readonly value: number;
 }
 
-/**
- * One measured number. The name's suffix gives the unit: `_ratio`, `_s`, `_ms`, `_us`, `_mib` or `_per_s`. Others are
- * counts.
- */
+/** The name's suffix gives the unit: `_ratio`, `_s`, `_ms`, `_us`, `_mib` or `_per_s`. Others are counts. */
 export interface Figure {
   /** e.g. `operator.idle_writes` */
   readonly name: string;
@@ -31,7 +28,6 @@ export function isMet({ value, goal }: Figure): boolean {
   }
 }
 
-/** Formats a figure as `figure NAME VALUE goal OP GOAL`, or `figure NAME VALUE` if it has no goal. */
 export function figureLine(figure: Figure): string {
   const { name, value, goal } = figure;
   const short = numberText(value);
@@ -41,7 +37,6 @@ export function figureLine(figure: Figure): string {
   return goal === undefined ? line : `${line} goal ${goal.comparison} ${goalText(goal.value)}`;
 }
 
-/** Formats the final summary: missed goals, skipped figures with their reasons, and totals. */
 export function summaryLines(figures: readonly Figure[], skipped: readonly { name: string; why: string }[]): string[] {
   const withGoal = figures.filter(({ goal }) => goal !== undefined);
   const missed = withGoal.filter((figure) => !isMet(figure));
@@ -52,7 +47,6 @@ export function summaryLines(figures: readonly Figure[], skipped: readonly { nam
   ];
 }
 
-/** Rounds to three significant digits. Integers and values from 100 up have no fraction. */
 function numberText(value: number): string {
   if (Number.isInteger(value) || Math.abs(value) >= 100) return String(Math.round(value));
   return value.toPrecision(3);

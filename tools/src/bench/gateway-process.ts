@@ -47,7 +47,6 @@ export interface Gateway {
   readonly pid: number;
   readonly port: number;
   readonly pki: TestPki;
-  /** Address of the signing account. */
   readonly address: string;
   readonly bearer: string;
   readonly session: string;
@@ -105,7 +104,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   }
 }
 
-/** @returns the path of the configuration file */
+/** Returns the path of the file. */
 function writeConfig(
   { token, database, upstream, receiver, logLevel, tracing }: GatewayOptions,
   pki: TestPki,
@@ -136,7 +135,6 @@ function writeConfig(
   return file;
 }
 
-/** Reads the memory settings of the signer-sidecar image from the Dockerfile. */
 function environmentOfImage(): Record<string, string> {
   const text = readFileSync(new URL('../../../Dockerfile', import.meta.url), 'utf8');
   const target = text.slice(text.indexOf('FROM signer-sidecar-runtime AS signer-sidecar\n'));

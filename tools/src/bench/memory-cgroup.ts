@@ -16,8 +16,8 @@ const FILES = {
 } as const;
 
 /**
- * Finds the parent cgroup. With v1, it is this process's own. With v2 it is the root, because a cgroup with processes
- * cannot limit children.
+ * With v1, the parent is this process's cgroup. With v2 it is the root, because a cgroup with processes cannot limit
+ * children.
  */
 function parent(): { directory: string; version: keyof typeof FILES } | undefined {
   try {
@@ -67,7 +67,6 @@ export class MemoryCgroup {
     return Number(/^oom_kill (\d+)$/m.exec(this.#read(this.#files.events))?.[1]);
   }
 
-  /** Waits for the processes to exit, then removes the cgroup. */
   async remove(): Promise<void> {
     await until(async () => this.#read('cgroup.procs') === '', { timeoutMs: 30_000, what: 'an empty cgroup' });
     rmdirSync(this.#directory);

@@ -1,6 +1,5 @@
 import { percentile } from './statistics.ts';
 
-/** Result of sending requests at a fixed rate, without waiting for responses. */
 export interface OpenLoop {
   readonly goodPerSecond: number;
   readonly failed: number;
@@ -11,9 +10,7 @@ export interface OpenLoop {
   readonly late99: number;
 }
 
-/**
- * Sends `perSecond` requests per second for `seconds`, and waits for the last response. @param one rejects on failure
- */
+/** Sends at a fixed rate without waiting for responses, then waits for the last one. `one` rejects on failure. */
 export async function openLoop(
   perSecond: number,
   seconds: number,
@@ -26,7 +23,6 @@ export async function openLoop(
   let failed = 0;
   const started = performance.now();
   for (let index = 0; index < total; ) {
-    // The first request is due immediately.
     const due = Math.min(total, Math.floor(((performance.now() - started) / 1000) * perSecond) + 1);
     for (; index < due; index++) {
       const at = started + (index / perSecond) * 1000;

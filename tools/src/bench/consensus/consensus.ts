@@ -105,10 +105,7 @@ const outages: readonly {
   { name: 'dead, recommit 3 s', recommit: '3s', perSecond: 1, seconds: 60 },
 ];
 
-/**
- * Kills and restarts one of four validators under load. Measures block gaps, losses and the time until it proposes
- * again.
- */
+/** Kills and restarts one of four validators under load. */
 export const outageBench: Bench = {
   figures: outages.flatMap(({ name }) =>
     ['gap_s', 'lost_transactions', 'return_s'].map((what) => `consensus.away.${slug(name)}.${what}`),

@@ -20,7 +20,6 @@ export interface Receipt {
 
 /** One real GoQuorum validator with the operator's genesis and flags, and an ERC-20 token that the accounts under test hold. */
 export class TokenChain {
-  /** The token's address. */
   readonly contract: string;
   readonly #network: LocalNetwork;
   readonly #node: LocalNode;
@@ -78,10 +77,7 @@ export class TokenChain {
     return { http: `http://127.0.0.1:${this.#node.httpPort}`, ws: `ws://127.0.0.1:${this.#node.wsPort}` };
   }
 
-  /**
-   * Builds `eth_sendRawTransaction` requests for token transfers with the next nonces. The caller must send all of
-   * them.
-   */
+  /** Builds `eth_sendRawTransaction` requests with the next nonces. The caller must send all of them. */
   async presigned(count: number): Promise<string[]> {
     const calls: string[] = [];
     while (calls.length < count) {
@@ -105,7 +101,7 @@ export class TokenChain {
     return this.#network.call(this.#node, method, params);
   }
 
-  /** Waits for the receipt. @returns the block number @throws Error if the transaction reverted */
+  /** Waits for the receipt, and returns the block number. Throws if the transaction reverted. */
   async mined(hash: string): Promise<number> {
     const read = () => this.call<Receipt | null>('eth_getTransactionReceipt', hash);
     await this.#network.until(`a receipt for ${hash}`, 120, async () => (await read()) !== null);

@@ -81,10 +81,7 @@ export const minedBench: Bench = {
   },
 };
 
-/**
- * Sends the requests as fast as the server responds, and waits until all are mined. `first` and `last` are block
- * numbers.
- */
+/** Sends as fast as the server responds, and waits until all are mined. `first` and `last` are block numbers. */
 async function mine(
   chain: TokenChain,
   endpoint: Endpoint,
@@ -111,7 +108,7 @@ function settled(postgres: TestPostgres): Promise<void> {
   return until(done, { timeoutMs: 120_000, everyMs: 500, what: 'the gateway to record all receipts' });
 }
 
-/** Reads a range of blocks. `gasUsed` is a fraction of the gas limit. */
+/** `gasUsed` is a fraction of the gas limit. */
 async function readBlocks(
   chain: TokenChain,
   first: number,

@@ -19,9 +19,7 @@ export async function findNginx(): Promise<string | undefined> {
   return (await findProgram('nginx')) ?? (existsSync(DEBIAN_NGINX) ? DEBIAN_NGINX : undefined);
 }
 
-/**
- * Configures nginx for best performance: one worker per core, no access log, and persistent connections on both sides.
- */
+/** Tuned for throughput: one worker per core, no access log, and persistent connections on both sides. */
 function configuration(pki: TestPki, port: number, node: Endpoint): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
   return `daemon off;
@@ -56,7 +54,6 @@ http {
 `;
 }
 
-/** Starts nginx in front of the node, with the gateway's certificate. */
 export async function startNginx(pki: TestPki, node: Endpoint): Promise<Nginx> {
   const port = await freePort();
   const file = pki.file('nginx.conf');

@@ -36,7 +36,6 @@ export function medians<Key extends string>(
   };
 }
 
-/** Formats a pair for the log: `key ours/baseline, ...`. */
 export function pairText<Key extends string>({ ours, baseline }: Pair<Readonly<Record<Key, number>>>): string {
   const short = (value: number) => Number(value.toPrecision(3));
   return (Object.keys(ours) as Key[]).map((key) => `${key} ${short(ours[key])}/${short(baseline[key])}`).join(', ');

@@ -1,4 +1,3 @@
-/** Fills a signer's database with generated rows, as if its account had sent and mined many transactions. */
 import { randomBytes } from 'node:crypto';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';

@@ -21,7 +21,6 @@ export async function missing(): Promise<string | undefined> {
   return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
 }
 
-/** Starts benchmark components, and stops them in reverse order on disposal. */
 export class TestBed extends AsyncDisposableStack {
   async token(): Promise<TestToken> {
     return this.adopt(await makeTestToken(), ({ directory }) => rmSync(directory, { recursive: true, force: true }));
@@ -41,10 +40,7 @@ export class TestBed extends AsyncDisposableStack {
     return this.adopt(gateway, () => gateway.stop());
   }
 
-  /**
-   * Starts a chain with one gateway. Direct sends need a separate chain, or they would pay for this gateway's ledger
-   * observer.
-   */
+  /** Direct sends need a separate chain, or they would pay for this gateway's ledger observer. */
   async single(): Promise<{ chain: TokenChain; gateway: Gateway; postgres: TestPostgres }> {
     const token = await this.token();
     const postgres = await this.postgres();

@@ -1,7 +1,4 @@
-/**
- * Benchmarks the ledger observer: CPU cost against only fetching and parsing the same blocks, memory, and head lag
- * while catching up.
- */
+/** Benchmarks the ledger observer: CPU cost against only fetching the same blocks, memory, and head lag. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -28,8 +28,7 @@ export class AuditTail {
   }
 
   /**
-   * Passes each batch to `onEntries` until it returns true and nothing was written for `quietMs`. @throws Error after
-   * timeoutMs
+   * Passes each batch to `onEntries` until it returns true and nothing was written for `quietMs`. Throws on timeout.
    */
   async untilQuiet(quietMs: number, timeoutMs: number, onEntries: (entries: AuditEntry[]) => boolean): Promise<void> {
     const deadline = performance.now() + timeoutMs;

@@ -114,7 +114,6 @@ function consortium(name: string): KubeObject & { spec: z.input<typeof consortiu
   };
 }
 
-/** Creates all nodes as fast as the API server accepts them. */
 export async function createNodes({ client, nodes }: BenchCluster): Promise<void> {
   await inParallel(nodes.length, 16, (index) => client.create(QUORUMNODES, quorumNode(nodes[index]!)));
 }

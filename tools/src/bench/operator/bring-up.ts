@@ -18,10 +18,7 @@ import { type Template, templateOf } from './template.ts';
 
 const NODES = scaled(300);
 const ROUNDS = 3;
-/**
- * Children per node: two Services, key, certificate, configuration, peers, NetworkPolicy, PodDisruptionBudget and
- * StatefulSet.
- */
+/** Two Services, key, certificate, configuration, peers, NetworkPolicy, PodDisruptionBudget and StatefulSet. */
 const CHILDREN = 9;
 const QUIET_MS = 3_000;
 const TIMEOUT_MS = 420_000;

@@ -1,6 +1,5 @@
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 
-/** Returns the reason why the API server or the baseline cannot run on this host, or undefined. */
 export async function missingForOperator(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'CPU time and connections of other processes are read from /proc';
   if ((await findProgram('go')) === undefined) return 'Go is not installed';

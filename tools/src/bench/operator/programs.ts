@@ -24,13 +24,11 @@ export interface OperatorProcess {
 
 export interface BundledOperator extends OperatorProcess {
   /**
-   * Scrapes the metrics once. The returned function sums a metric's samples whose labels contain `labels`, e.g.
-   * `controller="quorumnode"`.
+   * Scrapes once. The returned function sums the samples whose labels contain `labels`, e.g. `controller="quorumnode"`.
    */
   metrics(): Promise<(name: string, labels?: string) => number>;
 }
 
-/** The operator, bundled as in its image. */
 export interface Bundle {
   readonly program: string;
   remove(): Promise<void>;
@@ -93,7 +91,7 @@ async function preload(folder: string): Promise<string> {
   return file;
 }
 
-/** Reads the operator image's environment from the Dockerfile, so that the benchmark uses the production settings. */
+/** The benchmark uses the production settings from the Dockerfile. */
 async function imageEnvironment(): Promise<Record<string, string>> {
   const stages = (await readFile(join(REPOSITORY, 'Dockerfile'), 'utf8')).split(/^FROM /m);
   const own = ['node-runtime', 'operator'].map((name) =>
@@ -104,7 +102,6 @@ async function imageEnvironment(): Promise<Record<string, string>> {
   return Object.fromEntries(pairs.map(([, name, value]) => [name!, value!.replaceAll('"', '')]));
 }
 
-/** Starts the baseline operator with a template of one node's children. */
 export async function startBaseline(
   cluster: BenchCluster,
   program: string,

@@ -15,7 +15,6 @@ interface Node {
   done: number | undefined;
 }
 
-/** Tracks how a benchmark's nodes come up, from the API server's audit log. */
 export class Progress {
   readonly #nodes: number;
   readonly #children: number;
@@ -47,7 +46,7 @@ export class Progress {
     return (this.#last - this.#first!) / 1000;
   }
 
-  /** @returns true once all nodes are up */
+  /** Returns true once all nodes are up. */
   add(entries: readonly AuditEntry[]): boolean {
     for (const entry of entries) if (entry.code < 300) this.#addOne(entry);
     return this.#done === this.#nodes;

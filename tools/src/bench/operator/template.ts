@@ -21,15 +21,12 @@ export const CHILD_TYPES: readonly ResourceType[] = [
   STATEFULSETS,
 ];
 
-/**
- * The objects that the baseline applies for each node. Strings may contain `__NAME__`, `__NAMESPACE__` and `__UID__`.
- */
+/** Objects that the baseline applies per node. Strings may contain `__NAME__`, `__NAMESPACE__` and `__UID__`. */
 export interface Template {
   readonly children: readonly unknown[];
   readonly status: unknown;
 }
 
-/** Builds a template from one node's status and children, with only the fields that the operator applied. */
 export async function templateOf(client: KubeClient, { namespace, name }: NodeName): Promise<Template> {
   const labelSelector = `${labels.instance}=${name},${labels.component}=node`;
   const lists = await Promise.all(
@@ -68,10 +65,7 @@ function applied(object: KubeObject): unknown {
   };
 }
 
-/**
- * Keeps the parts that a `fieldsV1` lists: `f:` is a field, `k:` a list element by key, and `v:` a list element by
- * value.
- */
+/** Keeps what a `fieldsV1` lists: `f:` is a field, `k:` a list element by key, and `v:` a list element by value. */
 function pick(value: unknown, fields: Fields): unknown {
   const keys = Object.keys(fields).filter((key) => key !== '.');
   if (keys.length === 0) return value;
