@@ -252,7 +252,7 @@ describe('a QuorumBackup', () => {
     expect(await jobsOf()).toHaveLength(1);
   });
 
-  it('is not current while the destination check misses the backup, and recovers when it is found', async () => {
+  it('is not current while the destination lacks the backup, and recovers when a check finds it', async () => {
     expect((await becomes('BackupLost', 'BackupsCurrent')).status).toBe('False');
     await becomes('BackupLost');
     const backup = (await get(QUORUMBACKUPS, 'nightly'))!;

@@ -209,7 +209,11 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
   it('restarts the node when the copy finishes, even if the operator was down at that time', async () => {
     const job = await jobOf('cold');
     await copying(job, { running: {} });
-    await eventually(async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning', 'it runs', 30_000);
+    await eventually(
+      async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning',
+      'the backup is running',
+      30_000,
+    );
     expect((await get(STATEFULSETS, MEMBER))?.spec.replicas).toBe(0);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy?.name).toBe(job.metadata.name);
     await operator.stop();

@@ -109,7 +109,6 @@ function imageOf({ operator }: BackupObservation, { spec }: QuorumNode): string 
   return spec.image ?? (spec.environment === 'Development' ? operator.defaultQuorumImage : undefined);
 }
 
-/** Returns the location of a node's chain data, and the geth image and resources for opening a copy. */
 export function sourceOf(observation: BackupObservation, node: QuorumNode, block: number): ChainCopy {
   const { adopt, resources } = node.spec;
   return {
@@ -122,7 +121,6 @@ export function sourceOf(observation: BackupObservation, node: QuorumNode, block
   };
 }
 
-/** Returns the name of the node's PVC, which may have been adopted in place. */
 export function chainClaim({ metadata, spec: { adopt } }: QuorumNode): string {
   return adopt?.mode === 'InPlace' ? adopt.claimName : `data-${podName(metadata.name)}`;
 }
@@ -141,7 +139,6 @@ export function activeStopRequest({ backup, jobs, prepared }: BackupObservation)
   return copies || !prepared ? backup.status?.copy : undefined;
 }
 
-/** Finds a Job that has not started copying in time and is keeping the node down. */
 export function stuckCopy(jobs: readonly JobReading[], now: Date): JobReading | undefined {
   return jobs.find(
     (job) => job.copy === 'pending' && now.getTime() - Date.parse(job.createdAt) > startTimeoutSeconds(job) * 1000,
@@ -152,13 +149,11 @@ function startTimeoutSeconds({ trouble }: JobReading): number {
   return trouble === undefined ? START_TIMEOUT_SECONDS.quiet : START_TIMEOUT_SECONDS.troubled;
 }
 
-/** Returns the failure to record when the API server rejects the Job. */
 export function jobRefused(backup: QuorumBackup, name: string, error: unknown, now: Date): Failure {
   const message = `the Job could not be created, so the node is being restarted: ${(error as Error).message}`;
   return failureOf(backup, name, { reason: reasons.BackupFailed, message }, now);
 }
 
-/** Finds a Job whose copy keeps a node stopped that a halted chain needs. */
 export function harmfulCopy(observation: BackupObservation): JobReading | undefined {
   const { backup, jobs, nodes } = observation;
   const node = nodes.find(({ metadata }) => metadata.name === backup.status?.copy?.node);

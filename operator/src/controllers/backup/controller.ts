@@ -182,7 +182,6 @@ function outcome(problems: readonly Finding[], step: Step, next: string | undefi
   return { kind: 'requeue', afterSeconds: Math.min(Math.max(seconds, 1), REQUEUE_SECONDS.longest) };
 }
 
-/** @param given the backup's name, if already chosen */
 async function start(
   deps: ControllerDeps,
   observation: BackupObservation,

@@ -3,7 +3,7 @@ import { lastUntil, nextAfter, parseSchedule } from './cron.ts';
 
 const from = new Date('2026-03-10T12:34:56Z'); // a Tuesday
 
-describe('the next and previous run of a schedule', () => {
+describe('a cron schedule', () => {
   it.each([
     ['0 3 * * *', '2026-03-11T03:00', '2026-03-10T03:00'],
     ['@daily', '2026-03-11T00:00', '2026-03-10T00:00'],
@@ -18,13 +18,13 @@ describe('the next and previous run of a schedule', () => {
     ['0 0 */2 * 4', '2026-03-19T00:00', '2026-03-05T00:00'],
     ['*/90 0 * * 5/2', '2026-03-13T00:00', '2026-03-08T00:00'],
     ['5,10-12 8-18/5 1-7 */2 *', '2026-05-01T08:05', '2026-03-07T18:12'],
-  ])('are computed for %s', (text, next, last) => {
+  ])('finds the next and previous run of %s', (text, next, last) => {
     const schedule = parseSchedule(text);
     expect(nextAfter(schedule, from)?.toISOString().slice(0, 16)).toBe(next);
     expect(lastUntil(schedule, from)?.toISOString().slice(0, 16)).toBe(last);
   });
 
-  it('do not exist for a date that never occurs', () => {
+  it('finds no next run for a date that never occurs', () => {
     expect(nextAfter(parseSchedule('0 0 31 2 *'), from)).toBeUndefined();
   });
 });

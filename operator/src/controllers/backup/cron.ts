@@ -12,7 +12,6 @@ const FIELDS = [
 
 export type Schedule = Cron;
 
-/** @throws Error that names the invalid field and its allowed values */
 export function parseSchedule(text: string): Schedule {
   if (MACRO.test(text)) return new Cron(text, { utcOffset: 0 });
   const fields = text.split(' ');
@@ -48,7 +47,6 @@ export function nextAfter(schedule: Schedule, from: Date): Date | undefined {
   return schedule.nextRun(from) ?? undefined;
 }
 
-/** Returns the last scheduled minute at or before `until`. */
 export function lastUntil(schedule: Schedule, until: Date): Date | undefined {
   return schedule.previousRuns(1, new Date(until.getTime() + 1))[0];
 }

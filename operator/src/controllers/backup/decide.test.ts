@@ -198,7 +198,7 @@ describe('the QuorumBackup conditions', () => {
     expect(conditions(backup({}, { lastBackup: done('2026-03-10T03:00:05Z', false) })).BackupsCurrent).toMatch('False');
   });
 
-  it('are not current when a later destination check misses the backup, whatever else is stored', () => {
+  it('are not current when a later destination check does not find the backup, whatever else is stored', () => {
     const good = done('2026-03-10T03:00:05Z');
     const state = { lastBackup: good, lastVerified: good };
     const both = (is: string) => ({ Ready: is, BackupsCurrent: is });

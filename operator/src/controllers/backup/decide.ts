@@ -122,7 +122,7 @@ export function nextBackupName(
   }
 }
 
-/** Returns the name of a backup, its Job and its folder: the resource's name followed by the UTC time. */
+/** Names a backup, its Job and its folder: the resource's name followed by the UTC time. */
 export function backupName(backup: string, now: Date): string {
   return `${backup}-${now
     .toISOString()

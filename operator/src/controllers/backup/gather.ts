@@ -25,7 +25,7 @@ import { type GeneratedObjectNames, isTransitionGenesis, type WantedObject, want
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
-/** Reads all inputs for a QuorumBackup. User-owned objects come from the API server, and the rest from the caches. */
+/** Reads user-owned objects from the API server, and the rest from the caches. */
 export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {
   const { spec, metadata } = backup;
   const namespace = metadata.namespace!;
@@ -112,7 +112,6 @@ async function readObjects(
   return { sources, missing };
 }
 
-/** Returns the object without its data, with the fields needed to recreate it. */
 function withoutData(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): SourceObject['manifest'] {
   const { metadata, immutable } = object;
   const type = 'type' in object ? object.type : undefined;
@@ -254,7 +253,6 @@ function copyState({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
   return state?.running ? 'running' : 'pending';
 }
 
-/** Reads the outcome from the containers' termination messages, or from the exit code of a killed container. */
 function terminationOutcome(pod: Pod): Outcome | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { state } of statuses) {
@@ -279,7 +277,6 @@ function parse(message: string): Outcome {
   }
 }
 
-/** Maps a watched object to its QuorumBackup by its labels. */
 export function instanceOf({ metadata }: KubeObject): { namespace: string; name: string }[] {
   const instance = metadata.labels?.[labels.instance];
   const component = metadata.labels?.[labels.component];

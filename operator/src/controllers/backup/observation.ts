@@ -8,7 +8,6 @@ import type { ResourceRequirements, Secret } from '@quorum-operator/common/kube/
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { DestinationObservation } from '../../domain/backup/destination-checks.ts';
 
-/** All inputs to the decisions about one QuorumBackup, as read by `gather`. */
 export interface BackupObservation {
   readonly backup: QuorumBackup;
   readonly consortium?: Consortium | undefined;
@@ -26,11 +25,9 @@ export interface BackupObservation {
   readonly signers: readonly HsmSigner[];
   /** Existing Secrets and ConfigMaps to back up, without their data. */
   readonly sources: readonly SourceObject[];
-  /** Messages about a missing destination or missing sources. */
   readonly missing: readonly { readonly what: 'destination' | 'source'; readonly message: string }[];
   /** Jobs of this resource, newest first. */
   readonly jobs: readonly JobReading[];
-  /** Result of the last destination check. */
   readonly destination?: DestinationObservation | undefined;
   readonly snapshot?: VolumeSnapshot | undefined;
   /** Result of the snapshot's restore test, as text for the backup's list of contents. */
@@ -41,7 +38,6 @@ export interface BackupObservation {
   readonly copy?: ChainCopy | undefined;
 }
 
-/** Location of a node's chain data, and the geth with which the restore test opens it. */
 export interface ChainCopy {
   readonly node: string;
   readonly claimName: string;
@@ -49,7 +45,6 @@ export interface ChainCopy {
   readonly folder?: string | undefined;
   /** Number of a block that the node had before it was copied. */
   readonly block: number;
-  /** The node's geth image. */
   readonly image: string;
   readonly resources?: ResourceRequirements | undefined;
 }

@@ -28,7 +28,6 @@ export interface BackupPlan {
   readonly chain?: ChainCopy | undefined;
   /** Tesseras whose embedded database the restore test opens, each with the image that contains H2. */
   readonly embedded: readonly EmbeddedDatabase[];
-  /** Container resources from `spec.resources`. */
   readonly requirements?: ResourceRequirements | undefined;
 }
 
@@ -38,12 +37,11 @@ const tlsFiles = {
   keyFile: `${backupPaths.tls}/tls.key`,
 };
 
-/** Returns the name of the Secret with the Job's client certificate for gateways. */
 export function backupTlsName(backup: string): string {
   return `${backup}-backup-tls`;
 }
 
-/** Plans the backup Job. Equal observations give equal plans. */
+/** Equal observations give equal plans. */
 export function planOf(observation: BackupObservation, name: string, time: string): BackupPlan {
   const { backup, operator } = observation;
   const { spec, metadata } = backup;
@@ -171,12 +169,10 @@ export function planOf(observation: BackupObservation, name: string, time: strin
   };
 }
 
-/** Whether the Job calls gateways or Tessera sidecars, and so needs a client certificate. */
 export function needsClientCertificate(observation: BackupObservation): boolean {
   return signersOf(observation).length > 0 || embeddedOf(observation).length > 0;
 }
 
-/** Returns the Tesseras to back up whose database is a file on their own volume. */
 function embeddedOf({ backup, tesseras }: BackupObservation): TesseraNode[] {
   return tesseras.filter(({ spec: { database } }) => database.embedded && includesContent(backup, 'TesseraDatabase'));
 }
@@ -267,7 +263,6 @@ interface Declared {
   readonly spec: unknown;
 }
 
-/** Returns the resource without status or server-set fields. */
 function declared({ apiVersion, kind, metadata, spec }: Declared): Declared {
   const { name, namespace, labels: own } = metadata;
   return {

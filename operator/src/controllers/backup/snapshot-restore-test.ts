@@ -26,11 +26,9 @@ const MAX_REASON_LENGTH = 300;
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
-/** Progress of a snapshot's restore test. */
 export interface SnapshotRestoreTest {
   /** Set while the test is running or after it failed. It keeps the backup from starting. */
   readonly finding?: Finding | undefined;
-  /** Set if the snapshot failed the test. */
   readonly failure?: Failure | undefined;
   /** Description of the snapshot for the backup's list of contents. */
   readonly shown?: string | undefined;
@@ -38,10 +36,7 @@ export interface SnapshotRestoreTest {
   readonly unopened?: string | undefined;
 }
 
-/**
- * Runs a Job in which geth opens a volume restored from the snapshot, before the backup starts. The Job remains until
- * `removeRestoreTests` deletes it.
- */
+/** Has geth open a volume restored from the snapshot. The Job remains until `removeRestoreTests` deletes it. */
 export async function testSnapshot(
   deps: Deps,
   observation: BackupObservation,
@@ -139,10 +134,7 @@ export function evaluateSnapshot(
   return { shown: `ChainData (VolumeSnapshot, opened at block ${head})` };
 }
 
-/**
- * Deletes restore test Jobs, and with them their ephemeral volumes.
- * @param except the snapshot that is being tested
- */
+/** Deletes restore test Jobs and their ephemeral volumes, except for the snapshot that is being tested. */
 export async function removeRestoreTests(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
   const { name, namespace } = backup.metadata;
   for (const { metadata } of deps.informers.of(JOBS).list(namespace)) {

@@ -50,7 +50,6 @@ const wanted = () =>
 const state = async () => (await client.get(QUORUMBACKUPS, backup))!.status!;
 const snapshots = async () => (await client.list(VOLUMESNAPSHOTS, { namespace })).items;
 const names = async () => (await snapshots()).map(({ metadata }) => metadata.name).sort();
-/** Waits for the snapshot of the next backup. */
 const awaited = (besides: readonly string[] = []) =>
   eventually(
     async () => {
@@ -62,13 +61,11 @@ const awaited = (besides: readonly string[] = []) =>
   );
 const jobNamed = (name: string) => eventually(() => client.get(JOBS, { namespace, name }), `Job ${name}`, 30_000);
 const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
-/** Finishes the snapshot's restore test with this termination message. */
 async function finishRestoreTest({ metadata: { name } }: KubeObject, report = READ): Promise<Job> {
   const restoreTest = await jobNamed(restoreTestName(name));
   await finishJob(restoreTest, report);
   return restoreTest;
 }
-/** Passes the snapshot's restore test and waits for the backup Job. */
 async function jobOf(snapshot: KubeObject): Promise<Job> {
   await finishRestoreTest(snapshot);
   return jobNamed(snapshot.metadata.name);
@@ -137,7 +134,7 @@ afterAll(async () => {
 });
 
 describe('a snapshot of chain data (with a stand-in snapshot controller)', { timeout: 120_000 }, () => {
-  it('delays the backup until it is ready, and has its error reported', async () => {
+  it("delays the backup until it is ready, and reports the snapshot's error in Ready", async () => {
     await client.create(QUORUMBACKUPS, wanted());
     const snapshot = await awaited();
     expect(claimOf(snapshot)).toBe('data-own-0');

@@ -25,12 +25,8 @@ const BLOCK_ANNOTATION = `${GROUP}/block`;
 
 type Deps = Pick<ControllerDeps, 'client'>;
 
-/** Progress of the snapshot for the next backup. */
 export interface SnapshotProgress {
-  /**
-   * Snapshot name for the status. It is recorded before the snapshot is created, so no other snapshot can be mistaken
-   * for it.
-   */
+  /** Recorded in the status before the snapshot is created, so that no other snapshot is mistaken for it. */
   readonly awaited?: string | undefined;
   readonly finding?: Finding | undefined;
   readonly ready?: VolumeSnapshot | undefined;
@@ -89,13 +85,11 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
   return { awaited, finding: waiting(`VolumeSnapshot ${awaited} is not ready${error ? `: ${error}` : ''}.`) };
 }
 
-/** Returns the awaited snapshot's name, unless a Job already uses it. */
 function unusedSnapshot({ backup, jobs }: BackupObservation): string | undefined {
   const awaited = backup.status?.snapshotAwaited;
   return jobs.some(({ name }) => name === awaited) ? undefined : awaited;
 }
 
-/** Returns a block that the node had before the snapshot was taken. */
 export function blockOf({ metadata }: VolumeSnapshot): number {
   return Number(metadata.annotations?.[BLOCK_ANNOTATION] ?? 0);
 }
@@ -142,7 +136,6 @@ export function unneededSnapshots(
   ];
 }
 
-/** Deletes the named snapshots if they belong to a QuorumBackup of this name. */
 export async function removeSnapshots(deps: Deps, backup: QuorumBackup, names: readonly string[]): Promise<void> {
   if (names.length === 0) return;
   for (const { metadata } of (await snapshotsOf(deps, backup)) ?? []) {

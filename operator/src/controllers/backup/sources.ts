@@ -12,7 +12,6 @@ export interface WantedObject {
   readonly content: BackupContent;
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string;
-  /** Whether the backup proceeds if the object does not exist. */
   readonly optional?: boolean;
 }
 
@@ -22,13 +21,10 @@ export function includesContent({ spec }: BackupObservation['backup'], content: 
 
 /** Names of objects created by key rotation and transitions, which are not in any spec. */
 export interface GeneratedObjectNames {
-  /** Key Secrets of this organization's TesseraNodes. */
   readonly tesseraKeys: readonly string[];
-  /** Genesis ConfigMaps created by transitions. */
   readonly genesis: readonly string[];
 }
 
-/** Whether the name has the form `<consortium>-genesis-<digest>`. */
 export function isTransitionGenesis(consortium: string, name: string): boolean {
   const before = `${objectNames.genesis(consortium)}-`;
   return name.startsWith(before) && /^[0-9a-f]{12}$/.test(name.slice(before.length));

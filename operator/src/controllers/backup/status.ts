@@ -10,7 +10,7 @@ import type { BackupObservation, JobReading } from './observation.ts';
 type BackupRecord = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
 export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
 
-/** Builds the status entry for a failure, counting the failures since the last successful backup. */
+/** Counts the failures since the last successful backup in `times`. */
 export function failureOf(
   { status }: QuorumBackup,
   name: string,
@@ -56,7 +56,6 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   return { ...rest, lastFailure: failureOf(backup, done.name, failure, now) };
 }
 
-/** Advice for when the storage driver cannot restore a snapshot. */
 const AFTER_UNOPENED =
   'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData. Then request a new backup.';
 
@@ -68,7 +67,6 @@ function lastVerifiedSentence({ lastVerified }: BackupRecord, loss: string | und
   return lastVerified ? ` The last verified backup is from ${lastVerified.time}.` : ' There is no verified backup.';
 }
 
-/** Computes the kstatus verdict of a QuorumBackup. */
 export function verdict(
   record: BackupRecord,
   observation: BackupObservation,

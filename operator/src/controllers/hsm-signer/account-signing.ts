@@ -32,7 +32,7 @@ function reportOf({ node, signing }: GatewayPolicies, account: Account, exportab
   if (signing === undefined || reported === undefined) return { kind: 'untested' };
   const fails = (problem: string): Report => ({ kind: 'fails', problem: `gateway ${node} reports ${problem}` });
   if (reported.problem !== undefined) return fails(reported.problem);
-  // An older gateway reports a missing key only in this way.
+  // An older gateway sets no `problem` for a missing key.
   if (signing.hsmReady && !reported.ready) return fails('KEY_NOT_FOUND: The token has no key with this address.');
   const key = signing.keys?.find(isAccount);
   if (account.imported && key !== undefined && !isProtected(key.attributes, exportable)) {
@@ -41,7 +41,6 @@ function reportOf({ node, signing }: GatewayPolicies, account: Account, exportab
   return { kind: reported.verified ? 'signs' : 'untested' };
 }
 
-/** Returns the verdict for accounts that cannot sign, or undefined if there are none. */
 export function accountsVerdict(accounts: readonly Account[] = []): Verdict | undefined {
   const failing = accounts.filter(({ problem }) => problem !== undefined);
   if (failing.length === 0) return undefined;

@@ -1,4 +1,3 @@
-/** Finds the destinations that the token Job's NetworkPolicy must allow for the API server. */
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { ENDPOINTSLICES, SERVICES } from '@quorum-operator/common/kube/resources.ts';

@@ -61,7 +61,6 @@ function cached<T extends KubeObject>(
   return deps.informers.of(type).get({ namespace, name }) ?? null;
 }
 
-/** Applies the objects that do not depend on the token: the Services and the policies ConfigMap. */
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   await apply(deps, SERVICES, signerService(frame));
@@ -100,7 +99,6 @@ export async function createSecrets(deps: ChildDeps, observation: SignerObservat
   if (token.kind === 'absent') await deps.applier.createOnly(SECRETS, tokenSecret(frame), null);
 }
 
-/** Creates the token Job and its prerequisites. */
 export async function createTokenJob(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const frame = frameOf(observation.signer);
   const plan = tokenPlan(observation);
@@ -133,7 +131,6 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
   };
 }
 
-/** Deletes a Job and its pods. */
 export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
   const { name, namespace, uid } = job.metadata;
   await deps.client.delete(JOBS, { name, namespace: namespace! }, { uid: uid!, propagationPolicy: 'Background' });
@@ -153,7 +150,6 @@ export async function removeTokenJob(deps: ChildDeps, observation: SignerObserva
   await deleteJob(deps, job);
 }
 
-/** Applies the database, if the operator provisions it, and the certificates for connecting to it. */
 export async function applyDatabase(deps: ChildDeps, observation: SignerObservation): Promise<EnsuredCertificate[]> {
   const { provision, postgres } = observation.signer.spec.database;
   const frame = frameOf(observation.signer);

@@ -17,7 +17,6 @@ const PROOFS = {
   FirstLogin: 'The account keys are not visible without account-pin; gateways match them at the first login.',
 } as const;
 
-/** Returns the event for a token that the status reports for the first time. */
 export function tokenEvents(
   { metadata, spec, status }: HsmSigner,
   { token, accounts = [] }: HsmSignerStatus,
@@ -29,7 +28,6 @@ export function tokenEvents(
   return [{ type: 'Normal', reason: reasons.TokenMade, message }];
 }
 
-/** Returns events for a token replacement or exportable keys that are new in `after`. */
 export function custodyEvents(before: HsmSignerStatus | undefined, after: HsmSignerStatus): CustodyEvent[] {
   const events: CustodyEvent[] = [];
   const { replacement, token, service, accounts = [] } = after;

@@ -1,5 +1,3 @@
-/** Support for a signer that logs in to Postgres with a password. */
-
 import { randomBytes } from 'node:crypto';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -16,10 +14,7 @@ export function readPassword(secret: Secret | undefined, key: string): PasswordR
   return secretText(secret, key)?.trim() ? 'present' : 'noKey';
 }
 
-/**
- * Reports a missing database password. The finding blocks nothing: the volume is optional, so pods start and connect
- * once the password exists.
- */
+/** A missing password blocks nothing: the volume is optional, so pods start and connect once it exists. */
 export function databasePasswordGiven({ signer, databasePassword }: SignerObservation): Finding | undefined {
   const reference = signer.spec.database.postgres?.passwordSecretRef;
   if (!reference || databasePassword === 'present') return undefined;

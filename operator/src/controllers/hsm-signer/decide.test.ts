@@ -165,7 +165,7 @@ describe('the headline finding of an HsmSigner', () => {
       },
       'KeysNotInToken',
     ],
-  ])('matches the expected reason, if any, with %s', (_, changes, reason) => {
+  ])('has the expected reason, if any, with %s', (_, changes, reason) => {
     expect(reasonOf(changes)).toBe(reason);
   });
 

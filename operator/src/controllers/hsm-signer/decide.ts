@@ -31,7 +31,7 @@ import {
   wantedSerials,
 } from './replacement.ts';
 
-/** A single check. Returns undefined if it passes. */
+/** Returns undefined if the check passes. */
 export type Policy = (observation: SignerObservation) => Finding | undefined;
 
 const waiting = (reason: Reason, message: string, blocks: Finding['blocks']): Finding => ({
@@ -56,7 +56,6 @@ export const consortiumExists: Policy = ({ signer, consortium }) =>
         'children',
       );
 
-/** Checks the signer's organization, namespace and environment against the Consortium. */
 export const membershipAgrees: Policy = ({ signer, consortium }) => {
   if (!consortium) return undefined;
   const { organization: name, environment } = signer.spec;
@@ -176,7 +175,6 @@ export const keyNotLost: Policy = (observation) => {
   return undefined;
 };
 
-/** Describes the first account whose address in the token differs from that in the status. */
 function exchangedKey({ signer, token }: SignerObservation): string | undefined {
   if (token.kind !== 'made') return undefined;
   for (const { name, address } of signer.status?.accounts ?? []) {
@@ -241,10 +239,7 @@ const replacementAccepted: Policy = (observation) => {
   return waiting(reasons.ReplacementPending, message, blocks);
 };
 
-/**
- * Reports a service PIN that can sign for accounts. Each attempt generates and deletes keys, so a retry waits for a
- * change.
- */
+/** Reports a service PIN that can sign for accounts. An attempt creates and deletes keys, so retries need a change. */
 const loginsSeparated: Policy = (observation) => {
   const { signer, job, jobMessage } = observation;
   if (!jobNeeded(observation) || finalExit(observation) !== 'notSeparated') return undefined;
@@ -264,7 +259,7 @@ const jobStarts: Policy = (observation) => {
   return waiting(reason, `The pod of Job ${job.metadata.name} cannot start: ${jobTrouble}`, 'nothing');
 };
 
-/** Reports keys that are in the spec but not yet in the token. The existing keys keep signing. */
+/** The existing keys keep signing while new ones are generated. */
 export const keysInToken: Policy = (observation) => {
   if (observation.token.kind !== 'made') return undefined;
   const missing = missingKeys(observation);
@@ -275,7 +270,7 @@ export const keysInToken: Policy = (observation) => {
   return waiting(reasons.KeysNotInToken, `Job ${job} is ${verb} ${missing.join(', ')} in the token.`, 'nothing');
 };
 
-/** Checks that the PINs that the Job needs exist. The operator creates them unless `pinSecretRef` is set. */
+/** The operator creates the PINs unless `pinSecretRef` is set. */
 export const pinsGiven: Policy = (observation) => {
   const { signer, pin } = observation;
   if (!jobNeeded(observation)) return undefined;
@@ -355,7 +350,7 @@ export const apiServerKnown: Policy = (observation) =>
         observation.token.kind === 'made' ? 'nothing' : 'token',
       );
 
-/** Checks in order of reporting priority. */
+/** In order of reporting priority. */
 const policies: readonly Policy[] = [
   consortiumExists,
   membershipAgrees,
@@ -377,12 +372,10 @@ const policies: readonly Policy[] = [
   apiServerKnown,
 ];
 
-/** Returns all findings, in order of priority. */
 export function decide(observation: SignerObservation): Finding[] {
   return [...policies.flatMap((policy) => policy(observation) ?? []), ...podFindings(observation)];
 }
 
-/** Picks the finding to report. A stalled finding takes precedence over a waiting one. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }
@@ -390,7 +383,6 @@ export function headline(findings: readonly Finding[]): Finding | undefined {
 /** Seconds to keep a failed Job before retrying, so that its logs can be read. */
 export const JOB_RETRY_SECONDS = 60;
 
-/** Next action for the token Job. */
 export type TokenStep =
   | { readonly kind: 'none' }
   /** Create the Job and its prerequisites. */

@@ -29,7 +29,7 @@ export function frameOf(signer: HsmSigner): SignerFrame {
 
 export type SignerComponent = Extract<ChildIdentity['component'], 'signer' | 'signer-token' | 'postgres'>;
 
-/** Returns the labels of a child object. They omit the `signer` label, by which the Service selects signing pods. */
+/** Omits the `signer` label, by which the Service selects signing pods. */
 export function signerLabels(frame: SignerFrame, component: SignerComponent): Record<string, string> {
   return childLabels({
     program: component === 'postgres' ? 'postgres' : 'hsm-signer',

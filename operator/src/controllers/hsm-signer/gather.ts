@@ -23,7 +23,6 @@ import { PIN_KEYS, type PinReading, type TokenReading } from './readings.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
-/** Reads all inputs for a signer from the caches, and uncached Secrets from the API server. */
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
   const { name, namespace } = signer.metadata;
   const cached = <T extends KubeObject>(type: ResourceType<T>, child: string) =>
@@ -64,10 +63,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
   };
 }
 
-/**
- * Reads a Secret, falling back to the API server so that a lagging cache does not make a key appear lost or get
- * generated twice.
- */
+/** Falls back to the API server, so that a lagging cache does not make a key appear lost or get generated twice. */
 async function secret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
   const key = { namespace, name };
   return deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));

@@ -158,7 +158,6 @@ function appears<T extends KubeObject>(type: ResourceType<T>, namespace: string,
   );
 }
 
-/** Requests a ServiceAccount token, as the kubelet would for a projected volume. */
 async function serviceAccountToken(namespace: string, name: string): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
   const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 600 } };
@@ -167,7 +166,6 @@ async function serviceAccountToken(namespace: string, name: string): Promise<str
   return JSON.parse(reply.text).status.token;
 }
 
-/** Runs the token Job's program with the files that its volumes would hold. */
 async function runJob(namespace: string): Promise<string> {
   const home = mkdtempSync(join(folder, 'job-'));
   const cluster = parse(readFileSync(apiServer().kubeconfig, 'utf8')).clusters[0].cluster;
@@ -217,7 +215,6 @@ async function endJob(namespace: string, type: 'Complete' | 'Failed', at = new D
   );
 }
 
-/** Creates a ready Postgres pod, as the StatefulSet controller and the kubelet would. */
 async function runDatabase(namespace: string): Promise<void> {
   const statefulSet = await appears(STATEFULSETS, namespace, 'alpha-signer-postgres');
   const name = 'alpha-signer-postgres-0';
@@ -242,7 +239,6 @@ async function runDatabase(namespace: string): Promise<void> {
   await client.patch(PODS, { namespace, name }, { status: { conditions: [ready] } }, { subresource: 'status' });
 }
 
-/** Records the number of accounts and the Ready reason of every later version of the signer. */
 function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   /** Stops once the watch has delivered two accounts with this reason. The watch can lag behind a read. */
   stopAt(reason: string): Promise<{ accounts: number; reason: string | undefined }[]>;
@@ -733,8 +729,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   await settled(namespace, 'Usable');
   expect((await condition(namespace, 'SignersReady'))?.reason).toBe('SignersServing');
 
-  // Adding a key changes the pod template. The signer must not be Ready with the new account until the pods are
-  // updated.
+  // Adding a key changes the pod template. The signer must not be Ready with the new account before the pods update.
   await vi.waitFor(async () => expect(await get(JOBS, namespace, 'alpha-signer-token')).toBeUndefined(), 30_000);
   const signerWatch = watchSigner(await signer(namespace));
   await client.patch(HSMSIGNERS, key, { spec: { keys: [{ name: 'default' }, { name: 'second' }] } });

@@ -36,7 +36,6 @@ function sameAddress(one: string | undefined, other: string): boolean {
   return one?.toLowerCase() === other.toLowerCase();
 }
 
-/** Returns why the token Job's last terminated pod refused an imported key, or undefined if it did not. */
 export function importRefusal(job: Job, pods: readonly Pod[]): string | undefined {
   const message = lastTerminationMessage(job, pods);
   return message.startsWith(IMPORTED_KEY_REFUSED) ? message : undefined;

@@ -18,7 +18,6 @@ export const PIN_VERSION_ANNOTATION = 'quorum-operator.io/pin-version';
 /** Job annotation with the HsmSigner's generation when the Job was created. */
 export const GENERATION_ANNOTATION = 'quorum-operator.io/signer-generation';
 
-/** All inputs to the decisions about one HsmSigner, as read by `gather`. */
 export interface SignerObservation {
   readonly signer: HsmSigner;
   readonly consortium?: Consortium | undefined;
@@ -28,15 +27,12 @@ export interface SignerObservation {
     readonly defaultSofthsmImage?: string | undefined;
     readonly defaultPostgresImage?: string | undefined;
   };
-  /**
-   * Whether ConfigMap `organization-ca` exists, which shows that the Consortium controller has prepared the namespace.
-   */
+  /** Whether the Consortium controller has prepared the namespace, as shown by ConfigMap `organization-ca`. */
   readonly prepared: boolean;
   /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
-  /** User-supplied client certificate for the database, if any. */
+  /** User-supplied client certificate for the database. */
   readonly givenCertificate?: UserCertificate | undefined;
   /** State of the Secret that `passwordSecretRef` names. The password itself is not kept. */
   readonly databasePassword?: 'present' | 'noSecret' | 'noKey' | undefined;
@@ -47,11 +43,9 @@ export interface SignerObservation {
   readonly job?: Job | undefined;
   /** Reason why the Job's pod cannot start. */
   readonly jobTrouble?: string | undefined;
-  /** Message set if the Job's last pod failed because DNS did not respond. */
   readonly jobDnsFailure?: string | undefined;
   /** Whether the Job cannot start and the pod settings have changed since it was created. */
   readonly jobOutdated?: boolean | undefined;
-  /** Reason why the Job refused an imported key. */
   readonly importRefusal?: string | undefined;
   /** Termination message of the Job's last pod. */
   readonly jobMessage?: string | undefined;
@@ -62,7 +56,6 @@ export interface SignerObservation {
   readonly gateways?: readonly GatewayPolicies[] | undefined;
 }
 
-/** Returns the keys in the spec, with the addresses of those that already exist. */
 export function wantedKeys(signer: HsmSigner): WantedKey[] {
   return signer.spec.keys.map((key) => ({
     name: key.name,
@@ -72,7 +65,6 @@ export function wantedKeys(signer: HsmSigner): WantedKey[] {
   }));
 }
 
-/** Returns the names of the keys in the spec that the token is not known to have. */
 export function missingKeys({ signer, token }: Pick<SignerObservation, 'signer' | 'token'>): string[] {
   const inToken = token.kind === 'made' ? token.file.keys : [];
   return signer.spec.keys.map(({ name }) => name).filter((name) => !inToken.some((key) => key.name === name));
@@ -83,13 +75,12 @@ export function lacksSealingKey({ token }: Pick<SignerObservation, 'token'>): bo
   return token.kind === 'made' && token.file.service.sealing === undefined;
 }
 
-/** Whether the token Job must run: the token, a key or the sealing key is missing, or a replacement is pending. */
 export function jobNeeded(observation: Pick<SignerObservation, 'signer' | 'token' | 'pin'>): boolean {
   if (observation.token.kind === 'invalid') return false;
   return missingKeys(observation).length > 0 || lacksSealingKey(observation) || replacementPending(observation);
 }
 
-/** Returns the PINs that the Job needs. The security officer's PIN is needed only to create SoftHSM tokens. */
+/** The security officer's PIN is needed only to create SoftHSM tokens. */
 export function pinsOfJob(observation: Pick<SignerObservation, 'signer' | 'token' | 'pin'>): PinKey[] {
   const { signer, token } = observation;
   if (missingKeys(observation).length === 0 || replacementPending(observation)) return ['service-pin'];
@@ -101,7 +92,6 @@ export function tokenKnown({ signer, token }: Pick<SignerObservation, 'signer' |
   return signer.status?.token !== undefined || token.kind === 'made' || token.kind === 'invalid';
 }
 
-/** Inputs for a signer with placement Deployment. */
 export interface DeploymentReading {
   readonly genesis?: GenesisReading | undefined;
   readonly issuers: readonly IssuerReading[];

@@ -15,10 +15,7 @@ import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
 import { hsmSignerController } from './controller.ts';
 
-/**
- * Covers the path of policies from the spec to the ConfigMap, and from gateway responses to the status. The gateways
- * are fakes, keyed by TLS server name.
- */
+/** Follows policies from the spec to the ConfigMap, and from fake gateways (keyed by TLS name) to the status. */
 
 const consortium = `pol${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
@@ -84,7 +81,6 @@ afterAll(async () => {
   await client.close();
 });
 
-/** Creates a node pod that serves the signer, with an IP address as the kubelet would report it. */
 async function pod(node: string): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const metadata = {

@@ -5,13 +5,11 @@ import { PoliciesInvalidError, policiesHash } from '@quorum-operator/common/poli
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/dns.ts';
 
-/** A signing gateway's report on its policies. */
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
   readonly node: string;
   /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
-  /** The gateway's report on its accounts and their keys. */
   readonly signing?: Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys'> | undefined;
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */
@@ -29,7 +27,6 @@ export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | und
   }
 }
 
-/** Builds `status.policies`. */
 export function policyStatus(
   { spec }: Pick<HsmSigner, 'spec'>,
   gateways: readonly GatewayPolicies[],
@@ -59,7 +56,6 @@ export interface PoliciesCondition {
   readonly message: string;
 }
 
-/** Builds the PoliciesLoaded condition, which is true when every gateway enforces the policies in the spec. */
 export function policiesCondition(
   signer: Pick<HsmSigner, 'spec'>,
   status: NonNullable<HsmSignerStatus['policies']>,

@@ -1,7 +1,5 @@
-/** State of the signer's PIN and token Secrets. */
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 
-/** Keys of the PIN Secret, whether generated or user-supplied. */
 export const PIN_KEYS = ['so-pin', 'service-pin', 'account-pin'] as const;
 export type PinKey = (typeof PIN_KEYS)[number];
 

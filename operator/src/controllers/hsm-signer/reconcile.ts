@@ -32,10 +32,9 @@ import { status, tokenStatus, verdict } from './status.ts';
 const UNWATCHED_REQUEUE_SECONDS = 5;
 /** Requeue delay for rereading a user-supplied certificate or database password. */
 const USER_SECRET_REQUEUE_SECONDS = 300;
-/** Interval for polling the gateways' policies: `other` while any gateway is outdated, `same` when all are current. */
+/** Gateway poll interval: `other` while any gateway has outdated policies, `same` when all are current. */
 const GATEWAY_POLL_SECONDS = { other: 3, same: 30 } as const;
 
-/** Reconciles one HsmSigner: gathers, decides, applies and writes the status. */
 export async function reconcileSigner(deps: ControllerDeps, key: Key, gateways: GatewayPolicyWatch): Promise<Outcome> {
   const signer = deps.informers.of(HSMSIGNERS).get(key);
   // The garbage collector deletes the children. PINs, token and volume are kept unless `deletionPolicy` is Delete.
@@ -101,7 +100,7 @@ async function takeTokenStep(deps: ControllerDeps, observation: SignerObservatio
 
 type CertificateResult = Pick<SignerObservation, 'certificates' | 'certificateProblem'>;
 
-/** @returns the certificates, or the reason why there are none. A missing CA is also added to `findings`. */
+/** Adds a missing CA to `findings` instead of throwing. */
 async function withCertificates(
   findings: Finding[],
   what: 'database' | 'pods',
@@ -154,7 +153,6 @@ function mergeCertificateResults(one: CertificateResult, other: CertificateResul
   };
 }
 
-/** Writes the status and emits events for changes. */
 async function writeStatus(
   deps: SignerDeps,
   observation: SignerObservation,

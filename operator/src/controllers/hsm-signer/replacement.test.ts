@@ -19,7 +19,7 @@ const noAccountPin = { ...pins, missing: ['so-pin', 'account-pin'] } as const;
 const changes = (...serials: string[]): SerialChange[] =>
   serials.slice(1).map((to, index) => ({ from: serials[index]!, to }));
 
-/** Returns a token reading in which the account and service users share one token. */
+/** Builds a reading of one token that the account and service users share. */
 function on(serial: string, more: Partial<TokenFile> = {}): SignerObservation['token'] {
   return { kind: 'made', file: { ...made.file, serial, service: { ...made.file.service, serial }, ...more } };
 }

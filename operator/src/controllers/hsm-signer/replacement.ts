@@ -1,4 +1,3 @@
-/** Handles `spec.token.replacements`: selects the tokens to use, and defines what the token Job must find on them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
@@ -52,16 +51,12 @@ function accepted(observation: TokenObservation): ReplacementRecord | undefined 
   return fileOf(observation)?.replacement ?? observation.signer.status?.replacement;
 }
 
-/** Whether the Secret records the declared replacement. */
 export function replacementRecorded(observation: TokenObservation): boolean {
   const declared = declaredBy(observation.signer);
   return declared.length > 0 && isDeepStrictEqual(fileOf(observation)?.replacement?.declared, declared);
 }
 
-/**
- * Whether the token Job must verify a replacement. It verifies again, with signatures, once the account PIN is
- * available.
- */
+/** A replacement is verified again, with signatures, once the account PIN is available. */
 export function replacementPending(observation: TokenObservation): boolean {
   if (declaredBy(observation.signer).length === 0) return false;
   if (!replacementRecorded(observation)) return true;
@@ -69,10 +64,7 @@ export function replacementPending(observation: TokenObservation): boolean {
   return hasPin && accepted(observation)?.accountProof !== 'Signature';
 }
 
-/**
- * Validates the declared replacements.
- * @returns a message that names the invalid field, or undefined
- */
+/** Returns a message that names the invalid field, or undefined if the declared replacements are valid. */
 export function replacementProblem(observation: TokenObservation): string | undefined {
   const changes = declaredBy(observation.signer);
   if (changes.length === 0 || replacementRecorded(observation)) return undefined;

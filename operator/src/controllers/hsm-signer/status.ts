@@ -22,7 +22,6 @@ import { policiesCondition, policyStatus } from './policies.ts';
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
 const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
 
-/** Computes the kstatus verdict of an HsmSigner. */
 export function verdict(observation: SignerObservation, findings: readonly Finding[], step: TokenStep): Verdict {
   const first = headline(findings);
   // A failed Job takes precedence over the finding that the Job is in progress.
@@ -125,7 +124,7 @@ export function status(
   };
 }
 
-/** Builds the token fields of the status. A lost token keeps its accounts there, which is how the loss is detected. */
+/** A lost token keeps its accounts in the status, which is how the loss is detected. */
 export function tokenStatus(
   { signer, token, gateways = [] }: SignerObservation,
   findings: readonly Finding[],
@@ -149,7 +148,6 @@ export function tokenStatus(
   };
 }
 
-/** Returns the certificate condition, or none until the namespace is prepared and certificates can be checked. */
 function certificateCondition(observation: SignerObservation, now: Date): Domain[] {
   const { signer, certificates, certificateProblem: problem } = observation;
   const known = signer.status?.certificates;

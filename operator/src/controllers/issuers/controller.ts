@@ -13,7 +13,6 @@ const CONCURRENCY = 16;
 /** Short backoff, so that a rejected write does not delay new keys for long. */
 const BACKOFF = { baseMs: 100, maxMs: 10_000 };
 
-/** Creates one controller for the gateways of QuorumNodes and one for those of HsmSigners with placement Deployment. */
 export function issuersControllers(deps: ControllerDeps): Controller[] {
   const { quorumNodes, hsmSigners, pods, secrets } = deps.informers;
   const reconciler = new IssuersReconciler(deps);

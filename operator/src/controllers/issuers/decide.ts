@@ -1,4 +1,3 @@
-/** Computes the next content of a gateway's issuers Secret, and the events for the change. */
 import { tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { type DeclaredIssuer, isFetched } from '../../domain/gateway/issuers.ts';
 import type { FetchOutcome, StoredIssuers } from '../../domain/gateway/issuers-secret.ts';
@@ -40,7 +39,6 @@ function outcome(issuer: string, result: KeysResult): FetchOutcome {
   return { issuer, reason, message: error.message };
 }
 
-/** Returns one event for each new set of keys, new failure and recovery. */
 export function fetchEvents(before: StoredIssuers, after: StoredIssuers): EventNote[] {
   return after.fetches
     .filter(({ issuer, message }) => entryFor(before.fetches, issuer)?.message !== message)

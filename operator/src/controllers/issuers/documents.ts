@@ -1,11 +1,8 @@
-/** Validates an issuer's URLs, discovery document and JWK Set. */
 import { type Jwks, keyProblem } from '../../domain/gateway/jwks.ts';
 
 /** Sixteen issuers with keys of this size fit into one Secret. */
 const MAX_KEYS_BYTES = 56 * 1024;
-/**
- * JWK members needed to verify a signature. This omits certificate chains (`x5c`), the bulk of a provider's JWK Set.
- */
+/** JWK members needed to verify a signature. Omits certificate chains (`x5c`), the bulk of a provider's JWK Set. */
 const KEPT_MEMBERS = ['kty', 'kid', 'use', 'key_ops', 'alg', 'crv', 'x', 'y', 'n', 'e'];
 
 /** A failed fetch. The message is for the resource's status. */

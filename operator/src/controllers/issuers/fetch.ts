@@ -1,4 +1,3 @@
-/** Fetches an issuer's keys: from the API server, or over HTTPS from hosts that the cluster administrator allows. */
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers.ts';
@@ -43,7 +42,10 @@ async function fetchClusterKeys(client: KubeClient, issuer: string): Promise<Jwk
   return signatureKeysOf(await client.send({ ...call, path: '/openid/v1/jwks', accept: 'application/jwk-set+json' }));
 }
 
-/** Uses HTTPS_PROXY and NO_PROXY. @throws FetchError */
+/**
+ * Uses HTTPS_PROXY and NO_PROXY.
+ * @throws FetchError
+ */
 export async function fetchOverHttps(
   { issuer, jwksUri }: Pick<IssuerSpec, 'issuer' | 'jwksUri'>,
   { allowedHosts, ca, timeoutMs = TIMEOUT_MS }: HttpsOptions,

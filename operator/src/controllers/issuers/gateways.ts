@@ -1,5 +1,3 @@
-/** Queries which issuers a resource's gateways have loaded, and triggers a refresh of outdated gateways. */
-
 import { GROUP, labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
@@ -11,10 +9,7 @@ import { issuersMount } from '../../domain/gateway/volumes.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
 
 const ISSUERS_ANNOTATION = `${GROUP}/issuers`;
-/**
- * The kubelet may see the annotation before the Secret, so a pod that stays outdated is annotated again after this
- * time.
- */
+/** The kubelet may see the annotation before the Secret, so an outdated pod is annotated again after this time. */
 const REPEAT_MS = 3_000;
 
 export interface Gateway {
@@ -23,10 +18,7 @@ export interface Gateway {
   readonly status: IssuersStatus | undefined;
 }
 
-/**
- * Queries each gateway's issuers. Skips pods without an IP address, and pods of release 0.1.0, which do not mount the
- * Secret.
- */
+/** Skips pods without an IP address, and pods of release 0.1.0, which do not mount the issuers Secret. */
 export function queryGateways(
   { informers, gateways }: Pick<ControllerDeps, 'informers' | 'gateways'>,
   { metadata: { name, namespace } }: KubeObject,
@@ -52,10 +44,7 @@ export function queryGateways(
   );
 }
 
-/**
- * Annotates the pod to refresh its mounted Secret. The kubelet does that about once a minute, or at once when the pod
- * changes.
- */
+/** The kubelet refreshes a mounted Secret about once a minute, or at once when the pod changes, as it does here. */
 export async function refreshMount(
   { client, now }: Pick<ControllerDeps, 'client' | 'now'>,
   pod: Pod,

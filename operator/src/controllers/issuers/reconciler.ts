@@ -25,7 +25,6 @@ import { KeySources, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
  */
 const REQUEUE_SECONDS = { soon: 2, later: 10 } as const;
 
-/** A resource that has gateway pods. */
 export interface GatewayOwner extends Pick<ChildIdentity, 'program' | 'component'> {
   readonly resource: QuorumNode | HsmSigner;
   readonly issuers: readonly DeclaredIssuer[];

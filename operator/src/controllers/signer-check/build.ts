@@ -1,5 +1,3 @@
-/** Builds the manifests for one signer check. */
-
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { GROUP, labels, objectNames, uids } from '@quorum-operator/common/base/names.ts';
 import {
@@ -31,7 +29,6 @@ import { podDefaults, SECRET_MODE } from '../../domain/workload/security.ts';
 import { initSidecarContainer } from '../../domain/workload/sidecar.ts';
 import { grantPin, PIN_DIRECTORY, type PinMemory } from './pin-memory.ts';
 
-/** Job annotation that identifies the check request. */
 export const REQUEST_ANNOTATION = `${GROUP}/check-request`;
 export const MEMORY_KEY = 'memory.json';
 export const DEADLINE_SECONDS = 540;
@@ -96,10 +93,7 @@ export function checkConfig(
   };
 }
 
-/**
- * Builds the Secret that records rejected PINs. It also holds the Job's configuration, which contains the salt and
- * fingerprints.
- */
+/** Records rejected PINs. Also holds the Job's configuration, which contains the salt and fingerprints. */
 export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): Secret {
   const data = base64Values({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
   return manifest(head(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name)), { type: 'Opaque', data });
@@ -122,14 +116,11 @@ export interface CheckPlan {
   readonly sidecarImage: string;
   readonly module: ModulePlan;
   readonly config: CheckConfig;
-  /**
-   * UID of the memory Secret, which owns the Job. If the signer owned it, a rejected check pod would change the
-   * signer's status.
-   */
+  /** The memory Secret owns the Job. If the signer did, a rejected check pod would change the signer's status. */
   readonly memoryUid: string;
 }
 
-/** Builds the check Job. It is never retried, because a retry would be another login attempt. */
+/** The Job is never retried, because a retry would be another login attempt. */
 export function checkJob(signer: HsmSigner, plan: CheckPlan): Job {
   const { name, namespace } = signer.metadata;
   const { environment } = signer.spec;
@@ -181,7 +172,7 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): Job {
   };
 }
 
-/** Returns the Job's volumes with their mount paths. Only the PINs that may be tried are mounted. */
+/** Mounts only the PINs that may be tried. */
 function volumes(signer: HsmSigner, { config, module }: CheckPlan): [mountPath: string, volume: Volume][] {
   const { name } = signer.metadata;
   const pins = TOKEN_ROLES.filter((role) => config[role].pin.kind === 'granted').map((role) => `${role}-pin`);

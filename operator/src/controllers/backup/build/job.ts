@@ -36,9 +36,7 @@ function manifestHead<Kind extends string>(frame: BackupFrame, apiVersion: strin
   return { apiVersion, kind, name, namespace: frame.namespace, labels: backupLabels(frame), owner: frame.owner };
 }
 
-/**
- * Builds ConfigMap `<backup>` with the Job's configuration and the custom resources to back up. It holds no secrets.
- */
+/** Builds the ConfigMap with the Job's configuration and the custom resources to back up. Holds no secrets. */
 export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap {
   return manifest(manifestHead(frame, 'v1', 'ConfigMap', plan.config.name), {
     immutable: true,
@@ -49,10 +47,7 @@ export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap
   });
 }
 
-/**
- * Builds NetworkPolicy `<resource>-backup`, which limits egress to the destination and the gateways and databases that
- * the Job reads.
- */
+/** Limits the Job's egress to the destination and to the gateways and databases that it reads. */
 export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): NetworkPolicy {
   return manifest(manifestHead(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
     spec: policySpec(backupSelector(frame), [], plan.egress),
@@ -91,7 +86,7 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
   });
 }
 
-/** Name of the container that copies chain data. The node restarts when this container exits. */
+/** The node restarts when this container exits. */
 export const COPY_CONTAINER = 'copy';
 
 function initContainers(frame: BackupFrame, plan: BackupPlan): Container[] {
@@ -105,7 +100,7 @@ function initContainers(frame: BackupFrame, plan: BackupPlan): Container[] {
   return [...before, container(frame, plan, 'write'), ...restoreTest];
 }
 
-/** Builds the container that copies the node's volume. It runs with geth's user ID, which owns the files. */
+/** Runs with geth's user ID, which owns the files on the node's volume. */
 function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCopy): Container {
   return {
     ...container(frame, plan, 'copy'),

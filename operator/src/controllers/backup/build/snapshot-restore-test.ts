@@ -15,7 +15,6 @@ export const RESTORE_TEST_COMPONENT = 'backup-trial';
 const DEADLINE_SECONDS = 3600;
 
 export interface SnapshotRestoreTestPlan {
-  /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   readonly chain: ChainCopy;
   /** Size of the volume restored from the snapshot. */

@@ -27,7 +27,6 @@ const apiServer = [
   { address: '192.0.2.1', port: 6443 },
   { address: '2001:db8::1', port: 6443 },
 ];
-/** Plan for a network HSM with a vendor's client library. */
 const vendor: TokenPlan = {
   ...plan,
   module: modulePlan(

@@ -10,9 +10,7 @@ import {
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/**
- * Builds ConfigMap `<signer>-policies`. It is mounted as a directory so that gateways see changes without a restart.
- */
+/** Mounted as a directory, so that gateways see changes without a restart. */
 export function policiesConfigMap(frame: SignerFrame, { policies, keys }: HsmSigner['spec']): ConfigMap {
   return manifest(
     {

@@ -4,7 +4,6 @@ import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/** Paths in the database container. */
 export const postgresPaths = {
   config: '/etc/quorum/postgres',
   tls: '/etc/quorum/tls',
@@ -122,9 +121,6 @@ before=$(tls)
 exec postgres -D "$data" -c config_file=${postgresPaths.config}/postgresql.conf
 `;
 
-/**
- * Builds ConfigMap `<signer>-postgres` with the settings, authentication rules and start script. It holds no secrets.
- */
 export function postgresConfigMap(frame: SignerFrame): ConfigMap {
   return manifest(
     {

@@ -68,7 +68,6 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     await vi.waitFor(() => expect(output).toMatch(/ready to accept connections/), { timeout: 60_000, interval: 100 });
   }
 
-  /** Runs the start script, expects it to fail, and returns its termination message. */
   async function refusal(): Promise<string> {
     await expect(run('/bin/sh', [script()], asInPod)).rejects.toMatchObject({ code: 1 });
     return readFileSync(place(postgresPaths.terminationMessage), 'utf8');
@@ -200,7 +199,6 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     const fresh = await createCa({ commonName: 'alpha', unit: 'since now', now, days: 1 });
     const issue = (ca: Ca, commonName: string, usage: 'server' | 'client') =>
       issueCertificate({ ca, now, days: 1, commonName, dnsNames: ['localhost'], usages: [usage] });
-    /** Issues a client certificate and returns the psql arguments that use it. */
     const caller = async (name: string, ca: Ca, trusted: Ca): Promise<string[]> => {
       const { certificatePem, keyPem } = await issue(ca, own.certificate, 'client');
       writeFileSync(join(folder, `${name}.crt`), certificatePem);

@@ -43,7 +43,6 @@ export function postgresService(frame: SignerFrame): Service {
   });
 }
 
-/** Builds NetworkPolicy `<signer>-postgres`, which allows ingress only from this signer's gateways, and no egress. */
 export function postgresNetworkPolicy(frame: SignerFrame): NetworkPolicy {
   const gateways = podsInOwnNamespace({ [labels.signer]: frame.name });
   return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
@@ -51,10 +50,7 @@ export function postgresNetworkPolicy(frame: SignerFrame): NetworkPolicy {
   });
 }
 
-/**
- * Builds StatefulSet `<signer>-postgres` (Development only) with one server and one volume. It uses `OnDelete`, so this
- * controller decides when the pod restarts.
- */
+/** For Development only. Uses `OnDelete`, so this controller decides when the pod restarts. */
 export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): StatefulSet {
   const podLabels = signerLabels(frame, 'postgres');
   const config = shortHash(stableJson(postgresConfigMap(frame).data));

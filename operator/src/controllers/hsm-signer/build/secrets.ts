@@ -12,10 +12,7 @@ export function generatePin(): string {
   return randomBytes(24).toString('base64url');
 }
 
-/**
- * Builds Secret `<signer>-pin`, which is created once and never overwritten. Like the token, it outlives the HsmSigner
- * unless `deletionPolicy` is Delete.
- */
+/** Created once and never overwritten. Outlives the HsmSigner unless `deletionPolicy` is Delete. */
 export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): Secret {
   return manifest(
     {
@@ -31,7 +28,7 @@ export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): 
   );
 }
 
-/** Builds the empty Secret `<signer>-token`. The token Job may patch this Secret but cannot create any. */
+/** Created empty, because the token Job may patch this Secret but cannot create any. */
 export function tokenSecret(frame: SignerFrame): Secret {
   return manifest(
     {

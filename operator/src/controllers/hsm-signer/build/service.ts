@@ -3,7 +3,7 @@ import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
-/** Builds Service `<signer>`, which selects all ready signing gateways so that no client depends on one node. */
+/** Selects all ready signing gateways, so that no client depends on one node. */
 export function signerService(frame: SignerFrame): Service {
   return manifest(
     {

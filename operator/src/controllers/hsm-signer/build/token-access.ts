@@ -18,12 +18,10 @@ function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind:
   };
 }
 
-/** Builds ServiceAccount `<signer>-token` for the token Job. Its API token is not mounted automatically. */
 export function tokenServiceAccount(frame: SignerFrame): ServiceAccount {
   return manifest(head(frame, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
 }
 
-/** Builds Role `<signer>-token`, which may read and patch only the token Secret. */
 export function tokenRole(frame: SignerFrame): Role {
   return manifest(head(frame, `${RBAC}/v1`, 'Role'), {
     rules: [
@@ -45,10 +43,6 @@ export function tokenRoleBinding(frame: SignerFrame): RoleBinding {
   });
 }
 
-/**
- * Builds NetworkPolicy `<signer>-token`, which allows the Job egress only to the API server and the HSM, and no
- * ingress.
- */
 export function tokenNetworkPolicy(
   frame: SignerFrame,
   apiServer: readonly ApiServerAddress[],

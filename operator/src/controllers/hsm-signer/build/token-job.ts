@@ -52,7 +52,7 @@ const SERVICE_KEY_LABEL = 'service';
 /** Lifetime of the Job's API token. This is the minimum that Kubernetes issues. */
 const TOKEN_SECONDS = 600;
 
-/** Returns the Job's configuration. It contains the paths of PIN files, never a PIN. */
+/** Contains the paths of PIN files, never a PIN. */
 export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
   return {
     modulePath: moduleFile(plan.module),
@@ -82,7 +82,6 @@ function tokenName({ label, serial }: TokenName): { label: string; serial?: stri
   return serial === undefined ? { label } : { label, serial };
 }
 
-/** Builds ConfigMap `<signer>-token` with the Job's configuration. */
 export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): ConfigMap {
   return manifest(
     {

@@ -46,16 +46,14 @@ import { podDefaults } from '../../../domain/workload/security.ts';
 import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 
-/**
- * Two replicas, so that either can be disrupted. They share accounts, nonces and the audit log through the database.
- */
+/** Either replica may be disrupted. They share accounts, nonces and the audit log through the database. */
 const REPLICAS = 2;
 /** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
 const GRACE_SECONDS = 30;
 
 export interface DeploymentPlan {
   readonly sidecarImage: string;
-  /** Has no Tessera. Private payloads go through the gateways of nodes that have one. */
+  /** Configuration without a Tessera. Private payloads go through the gateways of nodes that have one. */
   readonly gateway: GatewayPlan;
   readonly volumes: SignerVolumes;
   readonly regions: readonly string[];
@@ -65,13 +63,11 @@ export interface DeploymentAccess {
   readonly operatorNamespace: string;
   /** The organization's dedicated Tessera namespace, if any. */
   readonly tesseraNamespace?: string | undefined;
-  /** `spec.rpc.clients`. */
   readonly clients: readonly {
     readonly namespace: string;
     readonly podLabels?: Readonly<Record<string, string>> | undefined;
   }[];
   readonly database: { readonly peers: readonly PolicyPeer[]; readonly port: number };
-  /** Egress rules for the HSM. */
   readonly hsm: readonly PolicyRule[];
 }
 
@@ -80,10 +76,7 @@ function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind:
   return { apiVersion, kind, name, namespace, labels: signerLabels(frame, 'signer'), owner };
 }
 
-/**
- * Builds ConfigMap `<signer>-doors` with the gateways of the organization's nodes and the member directory. Both can
- * change without a restart.
- */
+/** Lists the organization's node gateways and the member directory. Both can change without a restart. */
 export function gatewaysConfigMap(
   frame: SignerFrame,
   gateways: readonly OtherGateway[],
@@ -118,7 +111,6 @@ export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secr
   );
 }
 
-/** Builds Deployment `<signer>`, which runs signing gateways without geth. */
 export function signerDeployment(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string): Deployment {
   const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
   return manifest(head(frame, 'apps/v1', 'Deployment'), {
@@ -173,7 +165,6 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string
   };
 }
 
-/** Spreads the pods across Kubernetes nodes. This is required in Production and preferred in Development. */
 function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
   const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions });
   const term: PodAffinityTerm = {
@@ -187,10 +178,6 @@ function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
   return { ...(nodeAffinity ? { nodeAffinity } : {}), podAntiAffinity };
 }
 
-/**
- * Builds NetworkPolicy `<signer>`. Clients may reach the gateway, and egress is limited to the organization's node
- * gateways, the database and the HSM.
- */
 export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): NetworkPolicy {
   const clients = access.clients.map((client) => podsIn(client.namespace, client.podLabels));
   const nodes = podsInOwnNamespace({ [labels.component]: 'node', [labels.organization]: frame.organization });
@@ -213,7 +200,6 @@ export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess
   });
 }
 
-/** Lets a drain evict one pod at a time. */
 export function signerDisruptionBudget(frame: SignerFrame): PodDisruptionBudget {
   return manifest(head(frame, 'policy/v1', 'PodDisruptionBudget'), {
     spec: { maxUnavailable: 1, selector: { matchLabels: signerSelector(frame, 'signer') } },

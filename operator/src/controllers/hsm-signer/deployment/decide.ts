@@ -9,7 +9,6 @@ import { podIsReady, podTrouble } from '../../../domain/workload/pod.ts';
 import type { NewCondition, Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
 
-/** Returns the findings that block the pods of a signer with placement Deployment. */
 export function podFindings({ signer, consortium, prepared, pods }: SignerObservation): Finding[] {
   if (signer.spec.placement !== 'Deployment' || !consortium || !prepared) return [];
   const waiting = (reason: Finding['reason'], message: string): Finding[] => [
@@ -32,14 +31,12 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
   return finding ? [{ ...finding, blocks: 'pods' }] : [];
 }
 
-/** Whether the status has the token and accounts, from which the pods' configuration is built. */
+/** The pods' configuration is built from the token and accounts in the status. */
 export function canCreatePods(signer: HsmSigner): boolean {
   return signer.status?.token !== undefined && (signer.status.accounts ?? []).length > 0;
 }
 
-/**
- * Returns the verdict on the signer's pods. Undefined if all are ready and current, or if placement is not Deployment.
- */
+/** Returns undefined if all pods are ready and current, or if placement is not Deployment. */
 export function podsVerdict({ signer, pods }: SignerObservation): Verdict | undefined {
   if (signer.spec.placement !== 'Deployment') return undefined;
   const { wanted, ready, settled } = counts(pods?.deployment);
@@ -68,7 +65,6 @@ function counts(deployment: Deployment | undefined): { wanted: number; ready: nu
   return { wanted: replicas, ready, settled };
 }
 
-/** Returns the SignersReady condition for a signer with placement Deployment. */
 export function podsCondition(observation: SignerObservation): Omit<NewCondition, 'observedGeneration'>[] {
   const { signer, pods } = observation;
   if (signer.spec.placement !== 'Deployment') return [];

@@ -10,7 +10,6 @@ import type { DeploymentReading } from '../observation.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
 
-/** @returns undefined if placement is not Deployment, or while the namespace is not prepared */
 export async function readDeployment(
   deps: Deps,
   signer: HsmSigner,

@@ -6,7 +6,7 @@ import { organizationOf, tesseraNamespaceOf } from '../../../domain/workload/mem
 import type { SignerObservation } from '../observation.ts';
 import type { DeploymentAccess, DeploymentPlan } from './build.ts';
 
-/** Plans the signer's pods. The observation must have no finding that blocks the pods. */
+/** The observation must have no finding that blocks the pods. */
 export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerObservation): DeploymentPlan {
   if (!pods?.genesis) throw new Error(`the genesis for HsmSigner ${signer.metadata.name} is unknown`);
   const { genesis, issuers } = pods;
