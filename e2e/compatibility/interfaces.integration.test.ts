@@ -22,7 +22,7 @@ import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 import { cli, metricsOf, missing, RELEASES, released, sidecar } from './release-fixture.ts';
 
-/** Help text per command, cached across releases because each one spawns a process. */
+/** Cached across releases because each help text spawns a process. */
 const helpTexts = new Map<string, string>();
 
 async function helpWords(...command: string[]): Promise<string[]> {

@@ -10,7 +10,6 @@ import { afterAll, beforeAll } from 'vitest';
 const CLI = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url));
 const SIDECAR = fileURLToPath(new URL('../../signer-sidecar/src/main.ts', import.meta.url));
 
-/** A release and the contents of its stored.tar.gz. */
 export interface Release {
   /** Name of the release's directory. */
   readonly name: string;
@@ -42,15 +41,11 @@ export const RELEASES: readonly Release[] = [
   },
 ];
 
-/** Path of a file in the release's directory. */
 export function recorded({ name }: Release, file: string): string {
   return fileURLToPath(new URL(`./${name}/${file}`, import.meta.url));
 }
 
-/**
- * Parses the `<kind> <name>: <words>` lines of one kind from interfaces.txt.
- * @throws Error if there are none
- */
+/** Parses the `<kind> <name>: <words>` lines of one kind from interfaces.txt. Throws if there are none. */
 export function released(release: Release, kind: string): [name: string, words: string[]][] {
   const text = readFileSync(recorded(release, 'interfaces.txt'), 'utf8');
   const lines = [...text.matchAll(new RegExp(`^${kind} (.+?):(.*)$`, 'gm'))];
@@ -93,7 +88,6 @@ export function useStored(release: Release): Stored {
   return { path, json: (name) => JSON.parse(readFileSync(path(name), 'utf8')) };
 }
 
-/** Contents of test-only-facts.json. */
 export interface Facts {
   readonly user: string;
   readonly password: string;
@@ -109,13 +103,12 @@ export interface LaterFacts extends Facts {
   /** Hash of a reverted private transaction, whose nonce follows the public ones. */
   readonly privateTransaction: string;
   readonly wrongPassword: { readonly user: string; readonly password: string };
-  /** Filter ids. */
   readonly filters: Readonly<Record<'blocks' | 'pending' | 'logs' | 'privateLogs', string>>;
   /** The contract that both log filters watch. */
   readonly logAddress: string;
 }
 
-/** Runs `kubectl quorum`. @returns its standard output @throws CommandError unless it exits with 0 */
+/** Runs `kubectl quorum` and returns its stdout. Throws CommandError unless it exits with 0. */
 export async function cli(...args: string[]): Promise<string> {
   return (await run(process.execPath, [CLI, ...args])).stdout;
 }

@@ -75,7 +75,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     pki?.remove();
   });
 
-  /** @param folder contains token.json and token.tar.gz */
+  /** `folder` contains token.json and token.tar.gz. */
   function startOnReleasedData(name: string, folder: string): Promise<RunningGateway> {
     const { keys, service, replacement, ...accountToken } = json<TokenFile>(`${folder}/token.json`);
     const hsm = ({ label, serial }: Omit<TokenRecord, 'keys'>) => ({

@@ -44,7 +44,6 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     const { stdout } = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '--ignore-not-found', '-o', 'json']);
     return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Live);
   };
-  /** Host directory of a PVC's volume. */
   const volumeOf = async (claim: string): Promise<string> => {
     const { volumeName } = (await get('pvc', claim))!.spec;
     const { spec } = (await get('pv', volumeName))!;
@@ -72,19 +71,13 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     },
   });
 
-  /**
-   * Waits for the checklist to show these results, and checks that it showed them in time.
-   * @param since Unix time of the change, in milliseconds
-   */
+  /** Also checks that the results appeared in time after `since`, the Unix time of the change in ms. */
   const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
     const missing = async () => unmetRows(await liveReport(cluster, CONSORTIUM), wanted);
     await expect.poll(missing, { timeout: 90_000, interval: 1_000 }).toEqual([]);
     if (since !== undefined) expect(lateRows(await liveReport(cluster, CONSORTIUM), wanted, since)).toEqual([]);
   };
-  /**
-   * Moves a backup and requests a check of the destination.
-   * @returns the Unix time of the move, in milliseconds
-   */
+  /** Also requests a check of the destination. Returns the Unix time of the move in ms. */
   const move = async (from: string, to: string, name = NAME): Promise<number> => {
     await rename(from, to);
     const moved = Date.now();

@@ -62,7 +62,6 @@ describe.skipIf(!runsSlowScenarios())(
       await cluster.kubectl(['set', 'env', ...deployment, `TRUST_SPREAD_SECONDS=${seconds}`]);
       await cluster.kubectl(['rollout', 'status', ...deployment, '--timeout=120s'], { timeoutMs: 150_000 });
     };
-    /** The pod's UID and its containers' restart counts. */
     const incarnation = async (pod: string) => {
       const { metadata, status } = (await get('pod', pod))!;
       const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
@@ -290,7 +289,6 @@ describe.skipIf(!runsSlowScenarios())(
       expect((await incarnation('alpha-tessera-0'))[0]).toBe(after[0]);
     }
 
-    /** Current stage of the CA rotation, derived from the published certificates. */
     async function stage(old: string): Promise<string> {
       const trusted = certificatesOf(await organizationCa(cluster, 'alpha'));
       const was = certificatesOf(old)[0]!;

@@ -44,7 +44,6 @@ const BINDINGS = ['quorum-operator-remote-management', 'quorum-operator-nodes-pr
 );
 const DELTA = 3;
 
-/** An extra NetworkPolicy that allows all traffic in the namespace. */
 const OPEN_POLICY = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
@@ -122,10 +121,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     withRepeatedProbes(() =>
       expect.poll(async () => unmetRows(await report(), wanted), { timeout: 300_000, interval: 3_000 }).toEqual([]),
     );
-  /**
-   * Waits while requesting a new probe every 90 s. The operator probes connections only after a change, so a probe that
-   * timed out would not be repeated.
-   */
+  /** The operator probes only after a change and does not repeat a probe that timed out, so request one every 90 s. */
   const withRepeatedProbes = async (wait: () => Promise<void>) => {
     const ask = () =>
       cluster.kubectl([
@@ -207,7 +203,6 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
       });
     const emergency = await declareEmergency(cluster, 'faults are put in, to see that they are seen');
     repairs.push(() => endEmergency(cluster, emergency));
-    /** Time of each fault, by control. */
     const since = new Map<string, number>();
     const recordFaultTime = (...controls: readonly string[]) => {
       for (const id of controls) since.set(id, Date.now());
@@ -327,7 +322,6 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
   );
 });
 
-/** Strips server-managed metadata so that the objects can be applied again. */
 function withoutServerMetadata(list: string): string {
   const { items } = JSON.parse(list) as { items: { metadata: object }[] };
   const cleaned = items.map((item) => {
@@ -337,7 +331,6 @@ function withoutServerMetadata(list: string): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: cleaned });
 }
 
-/** Adds an ephemeral container to a node's pod, as an administrator would for debugging. */
 async function addDebugContainer(cluster: Cluster, image: string): Promise<void> {
   const target = ['debug', 'pod/bravo-member-0', '-n', BRAVO, '-c', 'e2e-debugger', '--profile=restricted'];
   const program = ['--', 'node', '-e', 'setTimeout(() => {}, 600_000)'];

@@ -20,7 +20,6 @@ describe.skipIf(!runsSlowScenarios())(
     let cluster: Cluster;
     let clouds: Clouds;
 
-    /** Writes the Secret with the credentials for a cloud. */
     const login = (cloud: keyof Clouds['logins'], change: object = {}) => {
       const metadata = { name: `${cloud}-login`, namespace: tessera.namespace };
       const stringData = { ...clouds.logins[cloud], ...change };

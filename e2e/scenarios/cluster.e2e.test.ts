@@ -49,9 +49,7 @@ const RESTRICTED = {
   capabilities: { drop: ['ALL'] },
 };
 
-/**
- * Kubernetes' defaults (a 1 s timeout, 3 failures of the startup probe) are too tight while other tests use the CPU.
- */
+/** Kubernetes' probe defaults (1 s timeout, 3 failures) are too tight while other tests use the CPU. */
 const LENIENT_PROBE = { timeoutSeconds: 10, failureThreshold: 60 };
 
 function container(name: string, command: string[], more: object = {}): object {

@@ -131,7 +131,6 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     async function validatorsReady(): Promise<number> {
       return [...(await validatorPods(cluster)).values()].filter(({ ready }) => ready).length;
     }
-    /** Reads a block hash by opening the data directory with the real geth on this host. */
     async function hashInData(folder: string, number: number): Promise<string> {
       const ask = ['--exec', `eth.getBlock(${number}).hash`, 'console'];
       const args = ['--datadir', folder, '--nodiscover', '--maxpeers', '0', '--port', '0', '--ipcdisable', ...ask];

@@ -209,7 +209,6 @@ async function adopted(cluster: Cluster, network: SmallNetwork, node: string): P
   return stdout === '' ? undefined : (JSON.parse(stdout) as object);
 }
 
-/** State of a validator's pod and rollout. */
 async function podOf(cluster: Cluster, network: SmallNetwork, node: string) {
   const get = (object: string, path: string) =>
     cluster.kubectl(['get', object, '-n', namespaceOf(network), '--ignore-not-found', '-o', `jsonpath=${path}`]);
@@ -223,7 +222,6 @@ async function podOf(cluster: Cluster, network: SmallNetwork, node: string) {
   return { uid, ready: ready === 'True', phase, says: says.join(' ') };
 }
 
-/** Waits until the object has a value at the JSONPath, and returns it. */
 async function waitForField(cluster: Cluster, network: SmallNetwork, object: string, path: string): Promise<string> {
   let text = '';
   const arrived = async () => {

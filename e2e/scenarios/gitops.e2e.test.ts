@@ -53,7 +53,6 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
     let processes: Processes;
     let repository: Repository;
     let pipeline: Pipeline;
-    /** Manifests in the NETWORK file. */
     let network: Manifest[];
     let revision: string;
 
@@ -78,7 +77,6 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
       await pipeline.notify();
     }
 
-    /** Waits until the tool's report on the last commit matches `expected`. */
     function reported(unit: Unit, expected: Partial<Report>, pollOptions = SOON): Promise<void> {
       return vi.waitFor(async () => {
         const report = await pipeline.report(unit);
@@ -86,7 +84,6 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
       }, pollOptions);
     }
 
-    /** Checks that `remove` stops the network and deletes nothing that cannot be recreated. */
     async function expectStoppedWithoutLoss(remove: () => Promise<void>): Promise<void> {
       const before = await survivors(cluster);
       expect(before.join('\n')).toMatch(/data-alpha-signer-postgres-0.*alpha-signer-token.*delta-validator-nodekey/s);

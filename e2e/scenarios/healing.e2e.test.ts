@@ -15,7 +15,6 @@ import { onlyExample } from '../src/scenario/only-example.ts';
 import { stopOperator } from '../src/scenario/operator-faults.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
-/** The fields of a live object that these tests read. */
 interface Live {
   metadata: { name: string; uid: string; labels: Record<string, string>; resourceVersion?: string };
   // biome-ignore lint/suspicious/noExplicitAny: raw JSON of several kinds
@@ -51,7 +50,6 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const validators = () => callGeth<string[]>(cluster, 'demo-alpha', 'alpha-validator-0', 'istanbul_getValidators');
 
-  /** Deletes an object and expects the operator to recreate it without replacing the pods. */
   async function expectRecreated(kind: string, name: string, namespace: string, pods: string[]): Promise<void> {
     const uid = async () => (await get(kind, name, namespace))?.metadata.uid;
     const podUids = () => Promise.all(pods.map((pod) => podUid(pod, namespace)));
@@ -62,10 +60,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
     expect(await podUids()).toEqual(running);
   }
 
-  /**
-   * Applies a merge patch (or a JSON patch, if an array) and expects the operator to revert the field without replacing
-   * the pod.
-   */
+  /** `patch` is a merge patch, or a JSON patch if it is an array. */
   async function expectReverted(kind: string, name: string, patch: object, field: (live: Live) => unknown) {
     const [before, pod] = [field((await get(kind, name))!), await podUid()];
     const type = Array.isArray(patch) ? 'json' : 'merge';

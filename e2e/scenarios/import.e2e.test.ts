@@ -28,10 +28,7 @@ const ROUND = 5;
 /** Empty block period. Quorum's Helm chart uses 60 s, three times its request timeout. */
 const EMPTY = 3 * ROUND;
 
-/**
- * Has a network ID that differs from the chain ID, genesis keys that GoQuorum ignores, and the default recommit
- * interval.
- */
+/** Its network ID is not the chain ID, GoQuorum ignores some genesis keys, and the recommit interval is the default. */
 const likeTheChart: NetworkShape = {
   chainId: 1337,
   flags: ['--networkid', '10', '--istanbul.blockperiod', '5', '--miner.gasprice', '0', '--emitcheckpoints', '--nousb'],
@@ -107,10 +104,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     await setSource(right);
   }
 
-  /**
-   * Adds a member while the block period is undeclared. Its status must show the cause, and it must sync once the field
-   * is restored.
-   */
+  /** Adds a member while the block period is undeclared. It must report the cause, and sync once the field is back. */
   async function withoutBlockPeriod(declare: () => Promise<unknown>): Promise<void> {
     await cluster.kubectl([
       'patch',

@@ -123,7 +123,6 @@ interface Node {
   status?: { lastBlock?: { number: number }; adoption?: { block: number } };
 }
 
-/** Names of the nodes that have not yet reported all blocks of the chain copy. */
 async function laggingNodes(at: Cluster, names: readonly string[]): Promise<string[]> {
   const { items } = JSON.parse((await at.kubectl(['get', 'quorumnodes', '-A', '-o', 'json'])).stdout) as {
     items: Node[];

@@ -32,7 +32,6 @@ import { writesSince } from '../src/scenario/writes.ts';
 
 const OPERATOR_USER = `system:serviceaccount:${OPERATOR_NAMESPACE}:quorum-operator`;
 
-/** Names, UIDs and restart counts of the consortium's pods, to detect replacements and restarts. */
 async function podIdentities(cluster: Cluster): Promise<string[]> {
   const { stdout } = await cluster.kubectl([
     'get',

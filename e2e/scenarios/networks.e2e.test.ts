@@ -29,7 +29,6 @@ const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');
 const charlie = organizationNamespace('charlie');
 
-/** The labels that the operator gives to such a pod. */
 const podLabels = (
   program: 'goquorum' | 'tessera' | 'hsm-signer' | 'postgres',
   component: 'node' | 'tessera' | 'signer-token' | 'postgres',
@@ -46,7 +45,7 @@ const imitatedLabels = {
   [labels.component]: 'node',
 };
 
-/** The probing pods and the targets that each may reach. No prober imitates a pod that is also a target. */
+/** No prober imitates a pod that is also a target. */
 const probers: Prober[] = [
   // These namespaces have no NetworkPolicy. They prove that the outside targets are reachable.
   {

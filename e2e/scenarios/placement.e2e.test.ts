@@ -178,7 +178,6 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     return ['--signer', NAME, '-n', namespace, '--kubeconfig', cluster.kubeconfig, ...context];
   }
 
-  /** Runs every step of `kubectl quorum rotate account`, then sends from the new account. */
   async function rotate(from: string, to: string): Promise<void> {
     const names = [from, '--to', to];
     const send = (count: number) =>
@@ -204,7 +203,6 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     ]);
   }
 
-  /** Runs `kubectl quorum rotate account` with the kubeconfig's permissions. */
   async function rotation(args: string[]): Promise<{ complete: boolean; steps: { id: string; state: string }[] }> {
     let text = '';
     const write = vi.spyOn(process.stdout, 'write').mockImplementation((part) => {
@@ -219,7 +217,6 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     }
   }
 
-  /** Waits until all pods use the current template and the old pods are gone. */
   async function rolledOut(): Promise<void> {
     await kubectl('rollout', 'status', `deployment/${NAME}`, '--timeout=240s');
     await vi.waitFor(async () => expect(await pods()).toHaveLength(2), pollOptions);
@@ -231,10 +228,7 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
       expect(steps.find(({ state }) => state === 'now')).toMatchObject({ id });
     }, pollOptions);
 
-  /**
-   * Applies the step's change. Retries, because `--apply` changes nothing while the signer is not Ready, as just after
-   * a rollout.
-   */
+  /** Retries, because `--apply` changes nothing while the signer is not Ready, as just after a rollout. */
   const applyStep = (args: string[], id: string) =>
     vi.waitFor(async () => {
       const { steps } = await rotation([...args, '--apply']);

@@ -42,7 +42,6 @@ const possible =
   QUORUM_NIGHTLY === '1' && Boolean(GOQUORUM_BIN) && localObstacle() === undefined && existsSync(SOFTHSM_MODULE);
 const CLUSTER_NAME = QUORUM_E2E_CLUSTER ?? 'production';
 const podOf = (node: string, organization: string) => [`${node}-0`, '-n', organizationNamespace(organization)];
-/** Resources that have their own pods. */
 const WITH_PODS = ['alpha-member', ...ORGANIZATIONS.map((name) => `${name}-validator`), TESSERA, ...DEPLOYMENT_SIGNERS];
 
 describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_BIN, SoftHSM, root on Linux)', () => {
@@ -50,7 +49,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
-  /** @param since Unix time of the fault in milliseconds. If given, the verdict must change within a minute. */
+  /** With `since`, the Unix time of the fault in ms, the verdict must also have changed within a minute. */
   const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
     await expect.poll(async () => unmetRows(await report(), wanted), { timeout: 120_000, interval: 2_000 }).toEqual([]);
     if (since !== undefined) expect(lateRows(await report(), wanted, since)).toEqual([]);
@@ -181,7 +180,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       await waitForChecklist([{ id: 'consortium.bft', verdict: 'Pass' }]);
     }, 300_000);
 
-    /** @param wanted expected results while no Kubernetes node runs the DaemonSet */
+    /** Checks the results while no Kubernetes node runs the DaemonSet. */
     const expectWhileRemoved = async (agents: NodeAgents, wanted: readonly ExpectedRow[]) => {
       await restrictNodeAgents(cluster, agents, 'nowhere');
       try {
@@ -219,10 +218,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       for (const name of kubeNodes) await kubectl('taint', 'nodes', name, 'e2e-').catch(() => undefined);
     };
 
-    /**
-     * Binds a pod directly, bypassing the anti-affinity that keeps an organization's components on separate Kubernetes
-     * nodes.
-     */
+    /** Bypasses the anti-affinity that keeps an organization's components on separate Kubernetes nodes. */
     const bind = async (kubeNode: string, pod: string, namespace: string) => {
       const path = ['-n', namespace, '--ignore-not-found', '-o', 'jsonpath={.status.phase}{.spec.nodeName}'];
       await expect.poll(() => kubectl('get', 'pod', pod, ...path), { timeout: 60_000, interval: 500 }).toBe('Pending');

@@ -61,16 +61,12 @@ describe.skipIf(!runsSlowScenarios())(
     });
 
     const headNow = async () => (hasGoQuorum() ? head(cluster, 'alpha') : 0);
-    /** Runs a fault, and returns its recovery time and the block range that it spanned. */
     const measureFault = async (id: string, hit: () => Promise<number>) => {
       const from = await headNow();
       const recovery = await hit();
       return { id, recovery, from, to: await headNow() };
     };
-    /**
-     * Prints a fault's impact. Does nothing without real GoQuorum.
-     * @returns the longest gap between two blocks, in seconds
-     */
+    /** Returns the longest gap between two blocks in seconds, or 0 without real GoQuorum. */
     const printImpact = async ({ id, recovery, from, to }: Awaited<ReturnType<typeof measureFault>>, lost: number) => {
       if (!hasGoQuorum()) return 0;
       // Include the next block, which closes the last gap.
@@ -84,10 +80,8 @@ describe.skipIf(!runsSlowScenarios())(
         .map(({ status }) => status?.rollout?.phase);
 
     /**
-     * Rolls out a change to all validators under load, and injects a fault while the first is down. Expects one restart
-     * at a time and no lost transaction.
-     * @param verbosity must differ from the current value
-     * @param fault returns its recovery time in seconds
+     * Injects `fault` while a rollout under load has its first validator down. `verbosity` must differ from the current
+     * value. `fault` returns its recovery time in seconds.
      */
     async function rollOutWith(id: string, verbosity: number, fault: () => Promise<number>): Promise<void> {
       const { result, sent, receipts } = await sendWhile(cluster, images, issuers.get('alpha') as Issuer, async () => {

@@ -92,13 +92,11 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
     const send = async (text: string) => {
       sent.push(...(await sendPayloads(alice(), [`${RUN} ${text}`], await bravoKeys())));
     };
-    /** Checks that `reader` can read every payload sent so far. */
     const expectAllPayloads = async (reader: ReturnType<typeof clientFor>) => {
       if (sent.length === 0) await send('after a failed test');
       const digests = sent.map(({ digest }) => digest);
       expect(await readPayloads(reader, digests)).toEqual(sent.map((payload) => payload.sent));
     };
-    /** Waits until a condition matches the pattern. */
     const waitForCondition = (tessera: TesseraRef, type: string, conditionText: RegExp) =>
       expect.poll(() => conditionOf(cluster, tessera, type), POLL_OPTIONS).toMatch(conditionText);
 
@@ -155,7 +153,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
       await expectAllPayloads(bob());
     });
 
-    test('exactly the allowed connections are made, the others time out', async () => {
+    test('allowed connections succeed, and all others time out', async () => {
       const { status } = JSON.parse(await kubectl('get', 'pod', `${BRAVO_NAME}-0`, '-n', SEGMENT, '-o', 'json'));
       const targets = segmentTargets(status.podIP, vault !== undefined);
       const probers = segmentProbers(vault !== undefined);

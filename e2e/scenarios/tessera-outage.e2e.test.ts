@@ -21,7 +21,7 @@ describe.skipIf(!runsSlowScenarios())('planned Tessera outages (QUORUM_NIGHTLY=1
   const podUid = (member: string, namespace: string): Promise<string> =>
     get(`pod/${member}-0`, namespace, '.metadata.uid');
 
-  /** Whether the member's pod has replaced the one with UID `before`, and both the member and its Tessera are Ready. */
+  /** `before` is the UID of the member's previous pod. */
   async function isBack(organization: string, before: string): Promise<boolean> {
     const [member, namespace] = [`${organization}-member`, organizationNamespace(organization)];
     if ([before, ''].includes(await podUid(member, namespace))) return false;

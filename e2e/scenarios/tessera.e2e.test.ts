@@ -81,7 +81,6 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   let issuers: Map<string, Issuer>;
   let official: boolean;
   let vault: Vault | undefined;
-  /** Password of bravo's database. */
   const password = randomBytes(16).toString('hex');
   const sent: SentPayload[] = [];
 
@@ -119,7 +118,6 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   const payloads = () => sent.map((payload) => payload.sent);
   const send = async (what: string, recipient?: string) =>
     sent.push(...(await sendPayloads(alice(), [text(what)], [recipient ?? (await bravoKey())])));
-  /** Checks that each reader can read every payload sent so far. */
   const expectRead = (...readers: ReturnType<typeof clientFor>[]) =>
     Promise.all(readers.map(async (one) => expect(await readPayloads(one, digests()), one.node).toEqual(payloads())));
 

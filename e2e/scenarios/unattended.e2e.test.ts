@@ -1,4 +1,4 @@
-/** The steps of docs/unattended.md in a cluster, where the kubelet projects the token and the operator fetches the cluster's keys. */
+/** Follows docs/unattended.md on a cluster, with a real projected token and the cluster's own JWKS. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';

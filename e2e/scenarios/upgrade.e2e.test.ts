@@ -90,7 +90,6 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     await vi.waitFor(async () => expect(await latest()).toMatchObject(acknowledged), POLL_OPTIONS);
   }
 
-  /** Unfinished pods that have one of the release's images. */
   async function podsOfRelease(): Promise<string[]> {
     const fields =
       '{range .items[*]}{.metadata.name} {.spec.initContainers[*].image} {.spec.containers[*].image}{"\\n"}{end}';

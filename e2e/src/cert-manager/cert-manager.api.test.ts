@@ -51,7 +51,6 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   const get = <T extends KubeObject>(type: ResourceType<T>, namespace: string, object: string) =>
     client.get(type, { namespace, name: object });
 
-  /** Creates the Issuer that an organization's administrator would create in its namespace. */
   async function createIssuer(organization: string, ca: Ca): Promise<void> {
     const namespace = namespaceOf(organization);
     const data = secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem });
@@ -205,7 +204,6 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   }, 90_000);
 });
 
-/** Whether a client that trusts `ca` completes a TLS handshake with a server that uses the Secret's certificate. */
 async function handshake(secret: Secret, ca: string): Promise<boolean> {
   const [cert, key] = [secretText(secret, 'tls.crt')!, secretText(secret, 'tls.key')!];
   const listener = createServer({ cert, key }, (socket) => socket.end());

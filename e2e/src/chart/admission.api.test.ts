@@ -16,10 +16,7 @@ const otherNamespace = `elsewhere-${unique}`;
 const node = `host-${unique}`;
 const labels = { 'quorum-operator.io/consortium': 'demo', 'quorum-operator.io/organization': 'alpha' };
 
-/**
- * Label that limits these policies to this file's namespace. Other tests on the same API server act as administrators
- * in organization namespaces.
- */
+/** Limits these policies to this file's namespace. Other tests on the API server administer organization namespaces. */
 const SCOPE = 'admission-test';
 const scopedPolicies = [
   'remote-management',
@@ -468,7 +465,6 @@ async function declare(annotations: Record<string, string | null>, call: Call = 
 
 const ended = Object.fromEntries(Object.keys(emergency).map((key) => [key, null]));
 
-/** Runs `work` during a declared emergency. */
 async function duringEmergency<T>(work: () => Promise<T>): Promise<T> {
   const declared = await declare(emergency);
   expect(declared.status, declared.text).toBe(200);
@@ -488,10 +484,7 @@ async function created(manifest: Manifest): Promise<void> {
   expect(reply.status, reply.text).toBe(201);
 }
 
-/**
- * Sends kubectl's first request for a connection. Admission runs before the API server checks the protocol upgrade or
- * dials a kubelet.
- */
+/** The first request of a connection suffices: admission runs before the protocol upgrade or a dial to the kubelet. */
 function connect(place: string, path: string, as: Call['as']) {
   return api.request('GET', `/api/v1/namespaces/${place}/${path}`, { as });
 }

@@ -110,18 +110,16 @@ async function patch(manifest: Manifest, body: object, subresource = ''): Promis
   expect(reply.status, reply.text).toBe(200);
 }
 
-/** Dry-runs a deletion. Returns the refusal message, or `admitted`. */
+/** Dry run. Returns the refusal message, or `admitted`. */
 async function tryDelete(manifest: Manifest, call: Call = {}): Promise<string> {
   const reply = await api.request('DELETE', objectPath(manifest), { ...call, query: { dryRun: 'All' } });
   return reply.status < 300 ? 'admitted' : JSON.parse(reply.text).message;
 }
 
-/** Matches the policy name in the API server's refusal. */
 const REFUSED = /'quorum-operator-\w+-keys'/;
 
 /**
- * Needs its own API server, because the policies cover every namespace and the last test deletes the CRDs. No operator
- * runs.
+ * Needs its own API server: the policies cover every namespace, and the last test deletes the CRDs. No operator runs.
  */
 describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
   beforeAll(async () => {

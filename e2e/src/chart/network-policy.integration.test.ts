@@ -36,7 +36,7 @@ describe.skipIf(findHelm() === undefined)("the operator's network policy, with h
     const objects = await render({ args: ['--set-json', `issuerKeys=${JSON.stringify(values)}`] });
     const { egress } = objects.find(({ kind }) => kind === 'NetworkPolicy')!.spec;
     const { env } = objects.find(({ kind }) => kind === 'Deployment')!.spec.template.spec.containers[0];
-    // Between the rules for DNS and the API server, and the one for sidecars.
+    // The first three rules are for DNS and the API server, and the last is for sidecars.
     expect(egress.slice(3, -1)).toEqual(rules);
     for (const [name, value] of Object.entries(variables)) expect(env).toContainEqual({ name, value });
   });

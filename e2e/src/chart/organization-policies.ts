@@ -8,7 +8,6 @@ import {
 import { VOTE_OUT_FINALIZER } from '@quorum-operator/operator/domain/voting/voters.ts';
 import { describe, expect, test } from 'vitest';
 
-/** API client, namespaces and identities for the admission policy tests. */
 export interface PolicyTestContext {
   readonly api: ApiClient;
   /** An organization's namespace in consortium demo, where the policies apply. */
@@ -27,13 +26,11 @@ export interface PolicyTestContext {
 
 export const dryRun = { query: { dryRun: 'All' } };
 export const DIGEST = `registry.example/app@sha256:${'a'.repeat(64)}`;
-/** Identity of a kube-system controller. */
 export const controller = (name: string) => ({
   user: `system:serviceaccount:kube-system:${name}`,
   groups: ['system:serviceaccounts', 'system:masters'],
 });
 
-/** The message of a Status response, or else the raw body. */
 export function message(reply: { text: string }): string {
   try {
     return JSON.parse(reply.text).message ?? reply.text;
@@ -42,7 +39,6 @@ export function message(reply: { text: string }): string {
   }
 }
 
-/** A pod that the operator does not manage. */
 export function unmanagedPod(namespace: string, labels: Record<string, string> = {}, spec: object = {}): Manifest {
   return {
     apiVersion: 'v1',
@@ -52,7 +48,6 @@ export function unmanagedPod(namespace: string, labels: Record<string, string> =
   };
 }
 
-/** A NetworkPolicy that allows all ingress. */
 export function openPolicy(namespace: string, labels: Record<string, string> = {}): Manifest {
   return {
     apiVersion: 'networking.k8s.io/v1',
@@ -98,7 +93,7 @@ export function guardedObjects(namespace: string): Manifest[] {
   ];
 }
 
-/** Registers the policy tests in a suite that has installed the chart. */
+/** The calling suite must have installed the chart. */
 export function organizationPolicies(context: () => PolicyTestContext): void {
   describe("workloads in an organization's namespace", () => workloads(context));
   describe("guarded objects in an organization's namespace", () => guarded(context));

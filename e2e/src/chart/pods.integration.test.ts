@@ -25,7 +25,6 @@ const podDefaults: PodSettings = {
 };
 const logging = { export: { enabled: true, logsClaim: 'logs', backupClaim: 'backups', keySecret: 'seal' } };
 
-/** Pod templates of all workloads of the chart, by kind. */
 async function templates(values: object): Promise<Record<string, Manifest>> {
   const args = Object.entries({ logging, ...values }).flatMap(([key, value]) => [
     '--set-json',

@@ -16,7 +16,7 @@ const ORGANIZATION_LABEL = 'quorum-operator.io/organization';
 const LEDGER = { 'app.kubernetes.io/instance': 'alpha-member', 'quorum-operator.io/component': 'node' };
 const autoscaler = controller('horizontal-pod-autoscaler');
 
-/** Registers tests of attempts to bypass the admission policies, in a suite that has installed the chart. */
+/** The calling suite must have installed the chart. */
 export function policyBypasses(context: () => PolicyTestContext): void {
   describe('policy bypasses', () => {
     guardedMetadata(context);

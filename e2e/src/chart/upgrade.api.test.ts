@@ -11,7 +11,6 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { message, openPolicy } from './organization-policies.ts';
 
-/** The first released chart, from which the upgrade starts. */
 const FIRST = join(import.meta.dirname, 'releases', '0.1.0', 'quorum-operator-0.1.0.tgz');
 const namespace = 'quorum-system';
 const common = { consortiumRef: { name: 'kept' }, organization: 'alpha', environment: 'Development' };

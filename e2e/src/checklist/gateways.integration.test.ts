@@ -1,7 +1,4 @@
-/**
- * Tests the controls that depend on gateway behaviour, by breaking a real gateway and querying it with the operator's
- * certificate.
- */
+/** Breaks a real gateway, and queries it with the operator's certificate. */
 import crypto, { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -70,7 +67,6 @@ beforeAll(async () => {
   await renew();
 });
 
-/** Replaces the gateway's certificate with one from this CA. */
 async function renew(ca = pki.organization): Promise<void> {
   const { certificatePem, keyPem } = await issueCertificate({
     ca,
@@ -103,7 +99,6 @@ async function evidenceOf(gateway: RunningGateway): Promise<Evidence> {
 }
 
 const spec = { rpc: { cors: [ORIGIN], clients: [], limits: LIMITS } };
-/** Builds the operator's observations of this gateway. */
 const observe = (gateway: () => RunningGateway) => async () =>
   observations({ nodes: [node({ spec, pod: reading(pod()), evidence: reading(await evidenceOf(gateway())) })] });
 
@@ -202,7 +197,6 @@ describe('a signing gateway', () => {
   const hsm = new MemoryHsm(31);
   const honest = { key: accountCheckpointKey(hsm, hsm.account) };
   let parts: { key: CheckpointKey } = honest;
-  /** While true, the proxy in front of the chain reports a balance of 1 ether for every account. */
   let fakesBalance = false;
   const geth = createNode(async (request, response) => {
     const body = await text(request);
@@ -233,7 +227,6 @@ describe('a signing gateway', () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** Runs the gateway's self-tests against the current chain and HSM, and returns the observations. */
   const observe = async () => {
     const audit = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
     const selfTests = await run({ organization: 'alpha', queries: store, audit, written, chain: upstream, ...parts });
@@ -267,7 +260,6 @@ describe('a signing gateway', () => {
   test('hsm.user-secrets fails while PBKDF2 ignores the password', async () => {
     await waitForVerdict('hsm.user-secrets', observe, 'Pass');
     const { pbkdf2 } = crypto;
-    /** Reloads the self-tests with this PBKDF2 implementation. */
     const startWith = async (library: typeof pbkdf2) => {
       Object.assign(crypto, { pbkdf2: library });
       syncBuiltinESMExports();

@@ -1,6 +1,3 @@
-/**
- * Tests the controls about GoQuorum by running the real binary misconfigured and then as the operator configures it.
- */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

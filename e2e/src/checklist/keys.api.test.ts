@@ -1,8 +1,3 @@
-/**
- * Tests the controls about key storage with real Secrets and TesseraNodes, read from an API server by the operator's
- * code.
- */
-
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -24,7 +19,6 @@ const namespaceOf = (organization: string) => `keys-${unique}-${organization}`;
 const key = generateTesseraKey();
 let client: KubeClient;
 
-/** A Tessera key in an external vault. */
 const vaultKey = (secretName: string) => ({
   name: 'first',
   vault: {
@@ -75,7 +69,6 @@ afterAll(async () => {
   await client.close();
 });
 
-/** Observes both organizations with fresh readings on every call. */
 async function observe() {
   const deps = { client, informers: { of: () => ({ get: () => undefined }) } } as never;
   const tesseras = ORGANIZATIONS.map(async (organization): Promise<TesseraObservation> => {

@@ -1,4 +1,3 @@
-/** Tests the controls about ledger queries by stopping and restarting a real chain, gateway and observer. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { SignerObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
@@ -15,7 +14,6 @@ import { ManualChain, observe, silent } from '@quorum-operator/signer-sidecar/te
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { node, observations, reading, waitForVerdict } from './observation-fixture.ts';
 
-/** The signer whose gateways run the observer. */
 const signer: SignerObservation = {
   kind: 'HsmSigner',
   namespace: 'demo-alpha',
@@ -97,7 +95,6 @@ describe('a gateway without a signer', () => {
     pki?.remove();
   });
 
-  /** Scrapes the gateway's metrics, as Prometheus and the operator do. */
   const scrape = async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
     const { text } = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/metrics', client });

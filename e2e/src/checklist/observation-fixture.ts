@@ -15,12 +15,10 @@ import type {
 import type { Reading } from '@quorum-operator/operator/domain/backup/destination-checks.ts';
 import { expect } from 'vitest';
 
-/** Wraps a value as a reading taken now. */
 export function reading<T>(value: T): Reading<T> {
   return { at: new Date(), value };
 }
 
-/** Observation of a healthy pod, with overrides. */
 export function pod(change: Partial<PodObservation> = {}): PodObservation {
   return {
     name: 'alpha-member-0',
@@ -39,7 +37,6 @@ export function pod(change: Partial<PodObservation> = {}): PodObservation {
   };
 }
 
-/** Observation of a member node of organization alpha, with overrides. */
 export function node(change: Partial<NodeObservation> & { spec?: object } = {}): NodeObservation {
   const { spec, ...rest } = change;
   const declared = {
@@ -57,7 +54,6 @@ export function node(change: Partial<NodeObservation> & { spec?: object } = {}):
   };
 }
 
-/** Observations of a Production consortium with one organization. */
 export function observations(change: {
   nodes?: readonly NodeObservation[];
   tesseras?: readonly TesseraObservation[];
@@ -101,7 +97,6 @@ export function observations(change: {
   };
 }
 
-/** Evaluates one control with the operator's code. */
 export function verdictOf(id: string, observed: Observations, kind?: ScopeKind): Verdict {
   const control = CONTROLS.find((one) => one.id === id);
   if (control === undefined) throw new Error(`there is no control ${id}`);
@@ -109,10 +104,7 @@ export function verdictOf(id: string, observed: Observations, kind?: ScopeKind):
   return row!.verdict;
 }
 
-/**
- * Polls until a control has this verdict, for at most the one minute that the product promises.
- * @param reason selects among several reasons for the same verdict
- */
+/** Waits for at most the one minute that the product promises. */
 export async function waitForVerdict(
   id: string,
   observe: () => Observations | Promise<Observations>,

@@ -1,7 +1,3 @@
-/**
- * Tests the controls that depend on kernel evidence, using real processes with real limits, IDs, capabilities and
- * seccomp filters.
- */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -51,7 +47,6 @@ afterEach(() => {
   for (const folder of pods.splice(0)) rmSync(folder, { recursive: true });
 });
 
-/** Starts a process in its own mount namespace. */
 function start({
   uid = UID,
   noNewPrivileges = true,

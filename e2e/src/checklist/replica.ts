@@ -1,4 +1,3 @@
-/** A streaming replica of a test Postgres. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -19,7 +18,6 @@ export class Replica {
     this.#user = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : {};
   }
 
-  /** Takes a base backup of the server and starts replicating from it. */
   static async of(postgres: TestPostgres): Promise<Replica> {
     const replica = new Replica(postgres);
     const { host, port, user, caFile, certFile, keyFile } = postgres.config;

@@ -1,7 +1,4 @@
-/**
- * Tests the controls about a signer's dependencies, with real gateways, a real database and the stand-in for a network
- * HSM.
- */
+/** The HSM is a stand-in for a network HSM. The gateways and the database are real. */
 import { existsSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

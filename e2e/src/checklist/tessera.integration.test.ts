@@ -64,14 +64,12 @@ afterEach(() => running?.stop());
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 interface Faults {
-  /** CAs that Q2T trusts. */
   readonly q2t?: readonly string[];
   readonly keys?: readonly string[];
   /** Whether ThirdParty listens on a TCP port, as in Tessera's documentation. */
   readonly thirdPartyPort?: boolean;
 }
 
-/** Restarts the stand-in with these faults in its configuration. */
 async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort = false }: Faults = {}): Promise<void> {
   running?.stop();
   const server = {
@@ -129,10 +127,7 @@ async function restart({ q2t = ['nodes'], keys = ['old', 'new'], thirdPartyPort 
   running = await runTessera(['-configfile', file('config.json')], () => undefined);
 }
 
-/**
- * Collects the Tessera sidecar's evidence.
- * @param database Tessera's Postgres server. Defaults to the embedded database.
- */
+/** Without `database`, Tessera uses its embedded database. */
 async function observe(database?: DatabaseTarget) {
   const tls = {
     certFile: file('tls.crt'),

@@ -1,4 +1,3 @@
-/** Tests the controls about HSM tokens with real SoftHSM tokens. */
 import { existsSync, rmSync } from 'node:fs';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { findSlot, login, openModule } from '@quorum-operator/signer-sidecar/adapters/hsm/module.ts';
@@ -71,7 +70,6 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
       name: `${organization}-signer`,
       organization,
       declared: { spec: {} } as never,
-      // Evidence of a gateway that uses the token.
       gateways: [
         { name: organization, evidence: reading({ door: { token: record, serviceToken: record.service } }) as never },
       ],

@@ -1,7 +1,4 @@
-/**
- * Endpoints for the tools under test, all on loopback: a node, a signing gateway in front of it, and `kubectl quorum
- * proxy`.
- */
+/** Loopback endpoints for the tools under test: a node, a signing gateway and `kubectl quorum proxy`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,14 +31,13 @@ export interface NodeUrls {
 
 export interface Gateway {
   readonly url: string;
-  /** The address of the account in the HSM. */
   readonly account: string;
   readonly caFile: string;
   readonly tokenFile: string;
   readonly passwordFile: string;
 }
 
-/** Cleanup functions. The caller runs them in reverse order. */
+/** The caller runs them in reverse order. */
 export type Cleanups = (() => unknown)[];
 
 /** Real GoQuorum with the operator's genesis and flags, plus an unlocked account so that tools can also use it directly. */
@@ -107,7 +103,7 @@ export async function startTestGateway(
   };
 }
 
-/** Runs the plugin as a user does. @returns the URL that it prints */
+/** Returns the URL that the plugin prints. */
 export async function startProxy(gateway: Gateway, cleanups: Cleanups): Promise<string> {
   const flags = [
     ...['--url', gateway.url, '--ca-file', gateway.caFile, '--port', '0'],

@@ -40,7 +40,7 @@ const INSTALLERS = {
 
 export type Tool = keyof typeof INSTALLERS;
 
-/** Installs a tool once per version of its manifest. @returns the folder of the installation */
+/** Installs a tool once per version of its manifest, and returns its folder. */
 export async function install(tool: Tool): Promise<string> {
   const { manifest, commands }: Installer = INSTALLERS[tool];
   const pins = await readFile(join(FIXTURES, tool, manifest));

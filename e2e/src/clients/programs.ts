@@ -1,4 +1,3 @@
-/** Runs each tool on the Counter contract in a separate project directory, and returns the tool's results. */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
@@ -56,7 +55,6 @@ class Project {
     return (await run(command, args, { cwd: this.folder, env: this.env, timeoutMs: 300_000 })).stdout.trim();
   }
 
-  /** Runs a program that prints its report as a line of JSON. */
   async report(command: string, ...args: string[]): Promise<Report> {
     const output = await this.run(command, ...args);
     const line = output.split('\n').find((each) => each.startsWith('{'));
@@ -115,7 +113,6 @@ async function foundry(target: Target) {
   return { project, forge, cast, sender, read };
 }
 
-/** @param more extra flags for `forge create` */
 export async function forgeCreateAndCast(target: Target, ...more: string[]): Promise<Report> {
   const { forge, cast, read } = await foundry(target);
   const flags = ['--unlocked', '--legacy'];

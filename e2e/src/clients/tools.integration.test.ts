@@ -63,7 +63,6 @@ afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
 
-/** Compares a tool's report with the expected results, and checks the sender of the event's transaction. */
 async function expectCounter(report: Report, account: string, revert: unknown = REASON): Promise<void> {
   expect(report).toMatchObject({ count: 42, events: [[2, 42]], callRevert: revert, sendRevert: revert });
   const [log] = await node.send('eth_getLogs', [{ address: report.address, fromBlock: '0x0' }]);
@@ -71,9 +70,6 @@ async function expectCounter(report: Report, account: string, revert: unknown = 
   expect(getAddress(from)).toBe(getAddress(account));
 }
 
-/**
- * Checks that the recipient's Tessera has the private deployment and that no block contains its constructor argument.
- */
 async function expectPrivateCounter(report: Report): Promise<void> {
   expect(report.private).toMatchObject({ count: PRIVATE_START + 2, events: [[2, PRIVATE_START + 2]] });
   const secret = toBeHex(PRIVATE_START).slice(2);

@@ -17,10 +17,7 @@ export const USER_PATH = (process.env.PATH ?? '')
 
 const NEW_SHELL = { HOME: homedir(), PATH: USER_PATH };
 
-/**
- * The `sh` blocks under a heading of docs/quick-start.md, with the paths of `workstation` instead of the default
- * demo's.
- */
+/** The `sh` blocks under a heading, with the paths of `workstation` instead of the default demo's. */
 export function pageCommands(heading: string, workstation?: Workstation): string {
   const script = commandsUnder('quick-start.md', heading);
   if (workstation === undefined) return script;
@@ -29,15 +26,11 @@ export function pageCommands(heading: string, workstation?: Workstation): string
     .replaceAll('~/.cache/quorum-operator/clusters/demo/kubeconfig', quote(workstation.kubeconfig));
 }
 
-/**
- * Runs a bash script and returns its standard output.
- * @throws if any command fails
- */
+/** Returns the script's stdout. Throws if any command fails. */
 export async function shell(script: string, env: NodeJS.ProcessEnv = NEW_SHELL): Promise<string> {
   return (await run('bash', ['-eo', 'pipefail', '-c', script], { cwd: repository, env })).stdout;
 }
 
-/** Runs a proxy command while `use` runs, and expects it to exit cleanly on Ctrl-C. */
 export async function withProxy(script: string, use: (url: string) => Promise<void>): Promise<void> {
   // With exec, the signal reaches the proxy as it does at a terminal.
   const command = script.replace(' kubectl quorum proxy ', ' exec kubectl quorum proxy ');

@@ -8,7 +8,6 @@ import type { Health } from '@quorum-operator/tools/chart/lua.ts';
 
 export type Resource = Consortium | QuorumNode | TesseraNode | HsmSigner;
 
-/** A resource state and the health that kstatus and Argo CD must report for it. */
 export interface Case {
   readonly name: string;
   readonly object: object;
@@ -30,7 +29,6 @@ function resource(change: { metadata?: object; spec?: object; status?: object })
   };
 }
 
-/** The status that the operator writes after a sequence of verdicts, each for a generation. */
 function written(...verdicts: [generation: number, verdict: Verdict][]): object {
   let status: { conditions?: never[]; observedGeneration?: number } = { observedGeneration: -1 };
   for (const [generation, verdict] of verdicts) {
@@ -45,7 +43,7 @@ const failing: Verdict = { kind: 'failing', reason: 'ContainerFailing', message:
 const lost: Verdict = { kind: 'stalled', reason: 'KeyLost', message: 'Secret alpha-validator-nodekey is gone.' };
 const suspended: Verdict = { kind: 'suspended', reason: 'Suspended', message: 'spec.suspend is true' };
 
-/** Resource states from creation to deletion. The operator's own `readyFrom` computes their status. */
+/** The operator's own `readyFrom` computes the status of each case. */
 export const cases: readonly Case[] = [
   {
     name: 'new, with the default status of the CRD',

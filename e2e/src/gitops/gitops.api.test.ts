@@ -32,9 +32,7 @@ let client: KubeClient;
 let kubectlPath: string;
 let operator: TestOperator | undefined;
 
-/**
- * Needs its own API server, because the example has fixed names. No kubelet runs, so the test writes the pods' status.
- */
+/** Needs its own API server: the example has fixed names. No kubelet runs, so the test writes the pods' status. */
 beforeAll(async () => {
   kubectlPath = (await ensurePrograms(['kubectl'], () => {})).kubectl;
   server = await startApiServer({ name: 'gitops' });
@@ -50,7 +48,7 @@ afterAll(async () => {
 const kubectl = (...args: string[]): Promise<RunResult> =>
   run(kubectlPath, ['--kubeconfig', server.kubeconfig, ...args], { allowFailure: true, timeoutMs: 60_000 });
 
-/** Runs `kubectl wait` for Ready with a timeout that suffices only if the condition is already met. */
+/** The timeout suffices only if the resource is already Ready. */
 const wait = (resource: string) => kubectl('wait', '-n', namespace, '--for=condition=Ready', '--timeout=2s', resource);
 
 const get = async (type: ResourceType<Resource>, name: string): Promise<Resource> => {
@@ -68,7 +66,7 @@ const readyReason = (type: ResourceType<Resource>, name: string, reason: string)
     { timeout: 60_000, interval: 100 },
   );
 
-/** Health of a live object according to kstatus and Argo CD's script. Omits a tool that is not installed. */
+/** Omits a tool that is not installed. */
 async function healthByTool(object: KubeObject): Promise<{ kstatus?: Kstatus['status']; argo?: Health['status'] }> {
   return {
     ...((await kstatusIsAvailable()) ? { kstatus: (await kstatusOf(await ensureKstatus(), [object]))[0]!.status } : {}),

@@ -8,9 +8,7 @@ import type { Repository } from './repository.ts';
 /** The name of an Application or Kustomization in examples/gitops. */
 export type Unit = 'quorum-operator' | 'quorum-networks';
 
-/** What a GitOps tool reports about an Application or Kustomization. */
 export interface Report {
-  /** The commit that the report is about. */
   readonly revision: string | undefined;
   /** Argo CD's health. Flux's Ready condition is mapped to Healthy, Degraded or Progressing. */
   readonly health: string | undefined;
@@ -26,7 +24,6 @@ export interface PipelineOptions {
   readonly log: (line: string) => void;
 }
 
-/** A running GitOps tool, configured by its file in examples/gitops. */
 export interface Pipeline {
   /** The tool's name in `metadata.managedFields`. */
   readonly fieldManager: string;
@@ -37,7 +34,6 @@ export interface Pipeline {
   /** Announces a commit, as a webhook does. */
   notify(): Promise<void>;
   report(unit: Unit): Promise<Report>;
-  /** Deletes the Application or Kustomization and waits until it is gone. */
   remove(unit: Unit): Promise<void>;
   /** Removes the tool from the cluster. Its processes must have stopped. */
   uninstall(): Promise<void>;
@@ -55,7 +51,7 @@ export async function getJson<T>(cluster: Cluster, ...args: string[]): Promise<T
   return JSON.parse((await cluster.kubectl(['get', ...args, '-o', 'json'])).stdout) as T;
 }
 
-/** Deletes the objects that installed a tool. Finalizers of its resources are removed first, since its controller has stopped. */
+/** Removes the finalizers of the tool's resources first, because its controller has stopped. */
 export async function uninstall(cluster: Cluster, kind: string, namespace: string, installed: object[]): Promise<void> {
   const { stdout } = await cluster.kubectl(['get', kind, '-n', namespace, '-o', 'name']);
   for (const name of stdout.split('\n').filter(Boolean)) {

@@ -28,9 +28,8 @@ export class Processes {
   }
 
   /**
-   * Writes a kubeconfig with a token of the ServiceAccount, so that admission policies see the controller's usual identity.
-   * @param server the API server's URL, if it differs from the one in the cluster's kubeconfig
-   * @returns the file
+   * Writes a kubeconfig with the ServiceAccount's token, so that admission policies see the controller's usual
+   * identity. Returns its path.
    */
   async kubeconfig(cluster: Cluster, namespace: string, account: string, server?: string): Promise<string> {
     const { stdout: token } = await cluster.kubectl(['create', 'token', account, '-n', namespace, '--duration=2h']);
@@ -43,7 +42,6 @@ export class Processes {
     return file;
   }
 
-  /** The end of each log, for a failed test. */
   async logs(): Promise<string> {
     const tail = async (name: string): Promise<string> =>
       `--- ${name}\n${(await readFile(join(this.directory, `${name}.log`), 'utf8')).slice(-3_000)}`;

@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { stringify } from 'yaml';
 
-/** A local Git repository with the branch `main`. */
 export class Repository {
   readonly directory: string;
 
@@ -24,14 +23,13 @@ export class Repository {
     return (await run('git', [...author, ...args], { cwd: this.directory, env })).stdout.trim();
   }
 
-  /** Writes YAML documents to a file of the working tree. */
   async write(path: string, documents: readonly object[]): Promise<void> {
     const file = join(this.directory, path);
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, documents.map((document) => stringify(document, { compat: 'yaml-1.1' })).join('---\n'));
   }
 
-  /** Commits the working tree. @returns the hash of the commit */
+  /** Returns the hash of the commit. */
   async commit(message: string): Promise<string> {
     await this.git('add', '--all');
     await this.git('commit', '--allow-empty', '--message', message);

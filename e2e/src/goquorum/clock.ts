@@ -12,7 +12,6 @@ const shifted = (seconds: number) =>
     0xc3, // ret
   ]);
 
-/** Whether this host can shift the clock of a single process. */
 export const movesClocks = process.platform === 'linux' && process.arch === 'x64' && process.getuid?.() === 0;
 
 /**
