@@ -1,5 +1,3 @@
-/** Reads the result of a check from its Job and pod. */
-
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSM_DAEMON } from '@quorum-operator/common/base/names.ts';
 import {
@@ -81,7 +79,6 @@ function parseProgress(message: string): CheckProgress | undefined {
   }
 }
 
-/** Builds the report, which lists every step in order. */
 export function reportOf({ metadata }: HsmSigner, found: readonly CheckFinding[], now: Date): CheckReport {
   const findings = CHECK_STEPS.flatMap((step): CheckFinding[] => {
     const own = found.filter((one) => one.step === step);

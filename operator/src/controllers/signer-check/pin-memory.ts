@@ -1,7 +1,4 @@
-/**
- * Decides which PINs a check may try. A token locks after a few wrong PINs, so each wrong PIN is tried only once across
- * all checks.
- */
+/** A token locks after a few wrong PINs, so each wrong PIN is tried only once across all signer checks. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import {
   type CheckedToken,
@@ -68,7 +65,6 @@ export function grantPin(
   return { kind: 'granted', file: `${PIN_DIRECTORY}/${role}-pin`, fingerprint };
 }
 
-/** Returns the memory after a run, with refused and undetermined PINs marked as spent. */
 export function afterRun({ salt, spent, run }: PinMemory, pins: CheckProgress['pins']): PinMemory {
   const failed = TOKEN_ROLES.filter((role) => pins[role] === 'refused' || pins[role] === 'unknown');
   return { salt, spent: [...new Set([...spent, ...failed.flatMap((role) => run?.granted[role] ?? [])])] };

@@ -153,10 +153,7 @@ async function podOf({ client }: ControllerDeps, { metadata }: Job): Promise<Pod
   return items.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
 }
 
-/**
- * Publishes the report and cleans up. The PIN memory is written last, so a restarted operator repeats the earlier
- * steps.
- */
+/** Writes the PIN memory last, so that a restarted operator repeats the earlier steps. */
 async function finish(check: Check, memory: PinMemory, run: CheckRun, outcome: CheckOutcome): Promise<void> {
   const { deps, signer } = check;
   const overruled = (one: CheckFinding): boolean =>

@@ -26,7 +26,6 @@ const condition = (
   message,
 });
 
-/** Returns the status reported by each responding Tessera sidecar, with its pod's name. */
 export function sidecarReports({
   pods,
   tesseraSidecars,
@@ -37,7 +36,6 @@ export function sidecarReports({
   });
 }
 
-/** Explains why no sidecar responds, for the conditions that depend on one. */
 function noResponseMessage({ pods, tesseraSidecars }: TesseraObservation): string {
   if (pods.length === 0) return 'No pod is running yet.';
   const [crash] = pods.flatMap((pod) => crashOf(pod) ?? []);
@@ -48,7 +46,7 @@ function noResponseMessage({ pods, tesseraSidecars }: TesseraObservation): strin
 
 const KEY_POLICIES: readonly Policy[] = [keySourcesAgree, keysUsable, keysKept, keysDiffer, signersUsable];
 
-/** Builds the KeysAvailable condition: all keys exist, and the running pods have loaded them. */
+/** KeysAvailable is true when all keys exist and the running pods have loaded them. */
 export function keysAvailable(observation: TesseraObservation): TesseraCondition {
   const type = 'KeysAvailable';
   const [finding] = KEY_POLICIES.flatMap((policy) => policy(observation) ?? []);
@@ -118,7 +116,6 @@ function vaultFailure(observation: TesseraObservation): string | undefined {
 /** Reasons reported by DatabaseReachable. Problems with an existing certificate belong to CertificatesValid. */
 const DATABASE_REASONS: ReadonlySet<Reason> = new Set([reasons.DatabaseCredentialsNotFound, reasons.KeyLost]);
 
-/** Builds the DatabaseReachable condition. */
 export function databaseReachable(observation: TesseraObservation): TesseraCondition {
   const type = 'DatabaseReachable';
   const finding = databaseUsable(observation);
@@ -155,7 +152,7 @@ export function databaseReachable(observation: TesseraObservation): TesseraCondi
   return condition(type, 'Unknown', reasons.NotObserved, noResponseMessage(observation));
 }
 
-/** Groups peer names by reachability. A peer is reachable if any pod reaches it. */
+/** A peer is reachable if any pod reaches it. */
 export function observedPeers(observation: TesseraObservation): {
   readonly reachable: readonly string[];
   readonly unreachable: readonly { readonly name: string; readonly error?: string | undefined }[];
@@ -169,7 +166,6 @@ export function observedPeers(observation: TesseraObservation): {
   return { reachable, unreachable };
 }
 
-/** Builds the PeersReachable condition. */
 export function peersReachable(observation: TesseraObservation, expected: number | undefined): TesseraCondition {
   const type = 'PeersReachable';
   if (expected === 0)
@@ -188,10 +184,7 @@ export function peersReachable(observation: TesseraObservation, expected: number
   return condition(type, 'True', reasons.PeersReachable, `Reachable peers: ${reachable.join(', ')}.`);
 }
 
-/**
- * Builds a false CertificatesValid condition if Tessera serves an expired certificate although its Secret has a newer
- * one. Tessera reads the certificate only at startup, so this happens when a restart is blocked for weeks.
- */
+/** Tessera reads its certificate only at startup, so it serves an expired one if a restart is blocked for weeks. */
 export function servedCertificateExpired(observation: TesseraObservation, now: Date): TesseraCondition | undefined {
   const ended = sidecarReports(observation).flatMap(({ pod, status }) => {
     const { served } = status.certificate;
@@ -203,7 +196,6 @@ export function servedCertificateExpired(observation: TesseraObservation, now: D
   return condition('CertificatesValid', 'False', reasons.CertificateExpired, message);
 }
 
-/** Builds the VersionSupported condition from the versions that the pods report. */
 export function versionSupported(observation: TesseraObservation): TesseraCondition {
   const type = 'VersionSupported';
   const versions = sidecarReports(observation).flatMap(({ status }) => status.version ?? []);

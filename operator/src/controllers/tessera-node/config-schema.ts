@@ -103,7 +103,6 @@ const keyVaultConfig = z.union([
   keyVault('AWS', z.strictObject({ endpoint: url })),
 ]);
 
-/** Schema of `config.json` that allows only documented fields. */
 export const tesseraConfigSchema = z.strictObject({
   mode: z.enum(['tessera', 'orion']).optional(),
   useWhiteList: z.boolean().optional(),

@@ -22,10 +22,7 @@ import { TesseraNodeReconciler } from './reconciler.ts';
 
 const CONCURRENCY = 4;
 
-/**
- * Creates the TesseraNode controller.
- * @param paired record of planned Tessera and geth stops, shared with the QuorumNode controller
- */
+/** @param paired record of planned Tessera and geth stops, shared with the QuorumNode controller */
 export function tesseraNodeController(deps: ControllerDeps, paired = new PairedStops(deps)): Controller {
   const tesseras = deps.informers.of(TESSERANODES);
   tesseras.addIndexer(BY_CONSORTIUM, (tessera) => [tessera.spec.consortiumRef.name]);
@@ -72,7 +69,6 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
   });
 }
 
-/** Returns the namespaces in which an organization's Tesseras can run. */
 function tesseraNamespaces(namespace: string): string[] {
   return [namespace, segmentNamespace(namespace)];
 }

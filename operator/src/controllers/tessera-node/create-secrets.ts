@@ -20,10 +20,7 @@ export interface CreatedSecrets {
   readonly rotated: readonly (NewKey & { readonly name: string })[];
 }
 
-/**
- * Creates the keys, the embedded database's password and the nodes' CA. Each is created once, and never in place of a
- * lost key.
- */
+/** Creates the keys, the embedded database's password and the nodes' CA: each once, never in place of a lost key. */
 export async function createSecrets(deps: CreateDeps, observation: TesseraObservation): Promise<CreatedSecrets> {
   const frame = frameOf(observation);
   const { database, caBundles, nodesCa } = observation;

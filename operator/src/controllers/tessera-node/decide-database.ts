@@ -5,8 +5,7 @@ import type { PostgresReading } from './observation.ts';
 export const databaseUsable: Policy = ({ now, tessera, consortium, database, statefulSet }) => {
   if (!consortium || database.kind === 'unread') return undefined;
   if (database.kind === 'embedded') {
-    // Vault keys appear in the status before the first start, so also require the StatefulSet, which is created after
-    // the password.
+    // Vault keys are in the status before the first start. The StatefulSet shows that the password once existed.
     if (database.hasPassword || !tessera.status?.publicKeys?.length || !statefulSet) return undefined;
     return stalled(
       reasons.KeyLost,

@@ -17,14 +17,11 @@ function recordedKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyR
   return publicKeys?.[tessera.spec.keys.findIndex(({ name }) => name === key.lineage)];
 }
 
-/**
- * Returns the recorded public key, which must never change. Undefined for a vault key, where the spec is authoritative.
- */
+/** Returns the recorded public key, which must never change. Undefined for a vault key: the spec decides there. */
 export function pinnedPublicKey(observation: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
   return key.source === 'vault' ? undefined : recordedKey(observation, key);
 }
 
-/** Whether to generate the key now: generation is requested, and the key has never existed. */
 export function needsGenerating(observation: TesseraObservation, key: KeyReading): boolean {
   const later = observation.keys.some((other) => other.lineage === key.lineage && other.generation > key.generation);
   return key.kind === 'missing' && key.generate && !later && recordedKey(observation, key) === undefined;
@@ -79,7 +76,7 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
   );
 }
 
-/** Reports keys that were removed from the spec after use. Payloads encrypted to them would become unreadable. */
+/** Payloads encrypted to a key that was removed from the spec would become unreadable. */
 export const keysKept: Policy = (observation) => {
   const { tessera, consortium } = observation;
   const removed = consortium ? removedKeys(observation) : [];
@@ -123,10 +120,7 @@ function forgetRequests({ metadata }: TesseraNode): string[] {
   return (metadata.annotations?.[FORGET_KEY_ANNOTATION] ?? '').split(',').map((one) => one.trim());
 }
 
-/**
- * Returns the sorted public keys that the user abandoned with `FORGET_KEY_ANNOTATION`, except those that are still
- * loaded.
- */
+/** Returns the public keys abandoned with `FORGET_KEY_ANNOTATION`, except those that are still loaded. */
 export function forgottenKeys({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>): string[] {
   const requests = forgetRequests(tessera);
   const byName = (tessera.status?.keys ?? []).filter(({ name }) => requests.includes(generationOf(name).lineage));
@@ -140,7 +134,6 @@ const PUBLIC_KEY = /^[A-Za-z0-9+/]{43}=$/;
 /** Annotation with a comma-separated list of removed entry names and public keys that the user abandons. */
 export const FORGET_KEY_ANNOTATION = 'quorum-operator.io/forget-key';
 
-/** Checks that no two keys share a Secret, and that there is only one vault of each type. */
 export const keySourcesAgree: Policy = ({ tessera }) => sameSecret(tessera) ?? otherVault(tessera);
 
 function sameSecret({ spec }: TesseraNode): Finding | undefined {
@@ -160,10 +153,7 @@ function sameSecret({ spec }: TesseraNode): Finding | undefined {
   return undefined;
 }
 
-/**
- * Reports a key that two entries share. It must run after `keysUsable`, or a Secret overwritten with another entry's
- * key would be reported as a duplicate.
- */
+/** Must run after `keysUsable`, or a Secret overwritten with another entry's key would be reported as a duplicate. */
 export const keysDiffer: Policy = ({ keys }) => {
   const seen = new Map<string, KeyInUse>();
   for (const key of keys) {
@@ -193,9 +183,7 @@ function otherVault({ spec }: TesseraNode): Finding | undefined {
   return undefined;
 }
 
-/**
- * Checks the signers of sealed keys. A signer must be ready only to generate a key: unsealing is left to its gateways.
- */
+/** A signer must be ready only to generate a key: unsealing is left to its gateways. */
 export const signersUsable: Policy = (observation) => {
   const { tessera, consortium, signers } = observation;
   if (!consortium) return undefined;
@@ -223,7 +211,6 @@ export const signersUsable: Policy = (observation) => {
   return undefined;
 };
 
-/** Returns why a requested rotation is impossible, or undefined if it is possible or none is requested. */
 export function rotationProblem(observation: TesseraObservation): string | undefined {
   const { tessera, keys } = observation;
   const request = rotationRequest(tessera);

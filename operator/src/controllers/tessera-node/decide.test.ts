@@ -335,7 +335,6 @@ it('a key that differs from the recorded one is reported on every reconcile', ()
   }
 });
 
-/** Returns the pod with its conditions' last transition set `minutes` ago. */
 function since(minutes: number, of: Pod): Pod {
   const lastTransitionTime = new Date(NOW.getTime() - minutes * 60_000).toISOString();
   const conditions = of.status?.conditions?.map((condition) => ({ ...condition, lastTransitionTime }));

@@ -126,25 +126,19 @@ const policies: readonly Policy[] = [
   directoryListsAll,
 ];
 
-/** Returns all findings, in order of priority. */
 export function decide(observation: TesseraObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
 }
 
-/** Picks the finding to report. A stalled finding takes precedence over a waiting one. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }
 
-/** Returns `spec.image`, or in Development the operator's default image. */
 export function tesseraImage({ tessera, operator }: TesseraObservation): string | undefined {
   return tessera.spec.image ?? (tessera.spec.environment === 'Development' ? operator.defaultTesseraImage : undefined);
 }
 
-/**
- * Whether the genesis enables privacy enhancements. Undefined until an imported genesis is stored. For a genesis to be
- * created, the spec decides.
- */
+/** Undefined until an imported genesis is stored. For a genesis to be created, the spec decides. */
 export function privacyEnhancementsOf({ consortium }: Pick<TesseraObservation, 'consortium'>): boolean | undefined {
   const genesis = consortium?.status?.genesis ?? consortium?.spec.genesis.create;
   return genesis && genesis.privacyEnhancements === true;

@@ -3,10 +3,7 @@ import { surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/**
- * Eviction state of a serving pod on a cordoned Kubernetes node. The disruption budget never protects a pod that is not
- * Ready.
- */
+/** Eviction state of a serving pod on a cordoned Kubernetes node. Budgets never protect a pod that is not Ready. */
 export type Drain =
   /** No serving pod is on a cordoned node, or the normal budget for two replicas allows its eviction. */
   | { readonly kind: 'none' }

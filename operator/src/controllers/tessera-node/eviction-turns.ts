@@ -45,7 +45,7 @@ export class EvictionTurns {
     this.#lock = lock;
   }
 
-  /** Advances the TesseraNode's turn. @returns the PodDisruptionBudget to apply */
+  /** Advances the TesseraNode's turn, and returns the PodDisruptionBudget to apply. */
   budget(observation: TesseraObservation): PodDisruptionBudget {
     const { tessera, statefulSet } = observation;
     const id = keyString(keyOf(tessera));

@@ -28,7 +28,6 @@ const unique = Date.now().toString(36);
 const consortium = `tx${unique}`;
 const alpha = `${consortium}-alpha`;
 const bravo = `${consortium}-bravo`;
-/** Name of both TesseraNodes. */
 const name = 'tessera';
 const service = `${name}-p2p-external`;
 const remote = { cidrs: ['198.51.100.0/24'], tesseraUrls: ['https://198.51.100.4:9000/'] };
@@ -47,7 +46,6 @@ const url = (expected: RegExp) =>
   }, `status.url matches ${expected}`);
 const templateOf = async (namespace: string) => (await get(STATEFULSETS, name, namespace))?.spec.template.spec;
 
-/** Reads a Tessera's own URL and its peers from its configuration Secret. */
 async function configOf(namespace: string): Promise<{ own: string; peers: string[] } | undefined> {
   const volumes = (await templateOf(namespace))?.volumes ?? [];
   const secret = volumes.find((volume) => volume.name === 'config')?.secret?.secretName;
@@ -57,7 +55,6 @@ async function configOf(namespace: string): Promise<{ own: string; peers: string
   return { own: `${serverConfigs[0].serverAddress}/`, peers: peer.map((one: { url: string }) => one.url) };
 }
 
-/** Checks that alpha's URL is in its own configuration, its certificate and bravo's peer list. */
 async function expectUrlInUse(expected: string): Promise<void> {
   await eventually(async () => (await configOf(alpha))?.own === expected, `its own URL is ${expected}`);
   await eventually(

@@ -7,7 +7,6 @@ import { peerUrl } from '../../domain/tessera/frame.ts';
 import { type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
 import type { HostAlias, TesseraObservation } from './observation.ts';
 
-/** Returns the address at which Tesseras outside the cluster reach this Tessera's P2P port. */
 export function externalEndpoint({
   tessera,
   externalService: service,
@@ -40,7 +39,7 @@ export function inClusterAliases(
   });
 }
 
-/** Whether a URL's host is an IP address. IPv6 addresses are in brackets. */
+/** A URL's IPv6 host is in brackets. */
 function isAddress(host: string): boolean {
   return isIP(host) !== 0 || host.startsWith('[');
 }

@@ -6,7 +6,6 @@ import { externalTesseraService } from './build/service.ts';
 import type { TesseraObservation } from './observation.ts';
 import { accessOf, frameOf } from './plan.ts';
 
-/** Applies the Service for Tesseras outside the cluster, or deletes it when exposure is turned off. */
 export async function applyExternalService(
   deps: Pick<ControllerDeps, 'client' | 'applier'>,
   observation: TesseraObservation,

@@ -93,7 +93,6 @@ function isExplained({ databaseLost, keysLost }: OtherTessera, pod: Pod): boolea
   return databaseLost || keysLost === true || neverStarted;
 }
 
-/** Returns a message if the pod's replacement would get a failed image, otherwise undefined. */
 export function suspectImage(
   { statefulSet, failedImages: failed }: Pick<TesseraObservation, 'statefulSet' | 'failedImages'>,
   pod: Pod,

@@ -1,7 +1,6 @@
 import type { Reason } from '../../domain/reasons/tessera-node.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** A problem that blocks a TesseraNode. It mirrors the QuorumNode controller's `Finding`. */
 export interface Finding {
   readonly kind: 'waiting' | 'stalled';
   readonly reason: Reason;

@@ -12,7 +12,6 @@ import type { DatabaseReading, PostgresReading } from './observation.ts';
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 type Database = TesseraNode['spec']['database'];
 
-/** Reads the database's connection settings and Tessera's credentials for it. */
 export async function readDatabase(deps: GatherDeps, tessera: TesseraNode): Promise<DatabaseReading> {
   const { name, namespace } = tessera.metadata as { name: string; namespace: string };
   const { postgres, clusterRef } = tessera.spec.database;
@@ -50,10 +49,7 @@ async function readPostgres(
   };
 }
 
-/**
- * CloudNativePG creates Service `<cluster>-rw`, Secret `<cluster>-ca`, and Secret `<cluster>-app` with the owner's
- * password.
- */
+/** CloudNativePG creates Service `<cluster>-rw` and Secrets `<cluster>-ca` and `<cluster>-app` (owner's password). */
 async function readCluster(
   deps: GatherDeps,
   namespace: string,

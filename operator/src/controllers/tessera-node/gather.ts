@@ -47,8 +47,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
     deps.informers.of(type).get({ name, namespace });
   const consortiumName = tessera.spec.consortiumRef.name;
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: consortiumName });
-  // Skip non-members and TesseraNodes in the wrong namespace. The directory never lists them, so waiting would never
-  // end.
+  // Skip non-members and TesseraNodes in the wrong namespace: the directory would never list them.
   const tesseras = tesserasOf(deps.informers.of(TESSERANODES), consortiumName).filter(
     (candidate) => membershipFinding(candidate, consortium, 'Either') === undefined,
   );
@@ -134,10 +133,7 @@ function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): 
   };
 }
 
-/**
- * Counts the Kubernetes nodes on which a serving pod runs the image. Gateways count too, because they use the same
- * sidecar image.
- */
+/** Counts the Kubernetes nodes on which a serving pod runs the image. Gateways count: they share the sidecar image. */
 function nodesRunning(deps: Pick<GatherDeps, 'informers'>, image: string): number {
   const running = deps.informers
     .of(PODS)

@@ -218,7 +218,7 @@ it.each([/^key-(?!files)/, /^key-files$/, /^database-password$/])('some fixture 
   expect(volumes).toContainEqual(expect.objectContaining({ name: expect.stringMatching(name) }));
 });
 
-describe.each(Object.entries(fixtures))('%s', (name, observation) => {
+describe.each(Object.entries(fixtures))('fixture %s', (name, observation) => {
   it('has no findings', () => expect(decide(observation)).toEqual([]));
 
   it('has manifests that match the golden file', async () => {

@@ -13,9 +13,7 @@ import { payloadAccess } from './payloads.ts';
 const isOk = (key: KeyReading): key is KeyInUse => key.kind === 'ok';
 
 interface KeysByUse {
-  /**
-   * One key per entry, in the order of `spec.keys`. Peers may send to these keys, and the first is the default sender.
-   */
+  /** One key per entry of `spec.keys`, in order. Peers may send to these, and the first is the default sender. */
   readonly current: readonly KeyInUse[];
   /** Decrypt-only keys, newest first. */
   readonly decrypting: readonly KeyInUse[];
@@ -83,7 +81,6 @@ export function rotationRequest({
 
 const DAY_MS = 86_400_000;
 
-/** Returns the keys to generate now, by annotation or by age. */
 export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | 'keys'>, now: Date): NewKey[] {
   const { tessera, keys } = observation;
   const request = rotationRequest(tessera);
@@ -104,7 +101,6 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
   return due.slice(0, Math.max(0, room));
 }
 
-/** Returns the seconds until the next key is due by age, or undefined without a schedule. */
 export function secondsUntilRotation(
   observation: Pick<TesseraObservation, 'tessera' | 'keys'>,
   now: Date,

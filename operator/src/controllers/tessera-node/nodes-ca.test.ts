@@ -94,7 +94,6 @@ class Network {
     return observe({ now: this.time, nodesCa, statefulSet, pods, certificates: [] });
   }
 
-  /** Runs one TesseraNode reconcile: takes the next rotation step and updates the pod template. */
   async reconcileTessera(): Promise<string> {
     const observation = this.observe();
     await rotateNodesCa(this.deps, observation);
@@ -143,16 +142,12 @@ class Network {
     this.gethCertificate = secretText(this.secret('box-ptm-tls'), 'tls.crt')!;
   }
 
-  /** Returns the CAs that the running Tessera trusts for nodes. */
   trusted(): string[] {
     const secretName = configurationOf(this.tesseraPod)!;
     return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
   }
 
-  /**
-   * Returns the clients that Tessera would reject. geth presents the certificate that it loaded at startup, and the
-   * gateway presents the Secret's current one.
-   */
+  /** geth presents the certificate that it loaded at startup, and the gateway presents the Secret's current one. */
   refused(): string[] {
     const certificates = { geth: this.gethCertificate, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
     return Object.entries(certificates)

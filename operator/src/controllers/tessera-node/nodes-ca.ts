@@ -22,7 +22,6 @@ import { configurationOf } from './rollout.ts';
 
 type ReadDeps = Pick<ControllerDeps, 'informers' | 'config' | 'now'>;
 
-/** Reads the CA and its rotation progress. Returns undefined if the Secret does not exist. */
 export function readNodesCa(
   deps: ReadDeps,
   secret: Secret | undefined,
@@ -46,10 +45,7 @@ export function readNodesCa(
   }
 }
 
-/**
- * Lists the pods and the template that do not trust the CA. Tessera loads CAs only at startup, so each pod trusts what
- * its configuration Secret holds.
- */
+/** Tessera loads CAs only at startup, so each pod or template trusts what its configuration Secret holds. */
 function untrusting(
   { informers }: ReadDeps,
   ca: string,
@@ -70,10 +66,7 @@ function untrusting(
   ];
 }
 
-/**
- * Lists the nodes that still present a certificate from the previous CA. If their namespace is not cached, assumes that
- * some do, so the CA stays trusted.
- */
+/** If the nodes' namespace is not cached, assumes that some still use the previous CA, so that it stays trusted. */
 function nodesUsingCa(deps: ReadDeps, previous: string, home: string): string[] {
   return deps.informers.isFollowing(home) ? objectsUsingCa(deps, previous, [home]) : [`any nodes in namespace ${home}`];
 }
@@ -93,7 +86,6 @@ export async function rotateNodesCa(
   await takeRotationStep(deps, secret!, decision, nodesCaCommonName(tessera));
 }
 
-/** Returns the common name of the nodes' CA. */
 export function nodesCaCommonName({ metadata, spec }: TesseraObservation['tessera']): string {
   return `${spec.consortiumRef.name}/${spec.organization}/${metadata.name} nodes`;
 }
@@ -109,14 +101,12 @@ export function nodesCaCertificate(observation: TesseraObservation): EnsuredCert
   return [ensured(nodesCaName(tessera.metadata.name), facts, trustBundle(state), false, renewAt)];
 }
 
-/** Returns a message if the CA was recreated and some pod does not trust it yet. */
 export function nodesCaRecreatedMessage({ tessera, nodesCa: ca }: TesseraObservation): string | undefined {
   if (ca?.kind !== 'usable' || ca.untrusting.length === 0) return undefined;
   const { name, namespace } = tessera.metadata;
   return `Secret ${namespace}/${nodesCaName(name)}, the CA for the nodes that use this Tessera, was deleted and recreated, or had its start date corrected. Nodes with a new certificate are rejected until a restart loads this CA in ${ca.untrusting.join(', ')}.`;
 }
 
-/** Describes what a rotation is waiting for. Undefined if none is in progress. */
 export function nodesCaRotationMessage({ tessera, nodesCa: ca }: TesseraObservation): string | undefined {
   if (ca?.kind !== 'usable') return undefined;
   const { name, namespace } = tessera.metadata;

@@ -8,7 +8,6 @@ import type { RotationView } from '../../domain/pki/rotation.ts';
 import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import type { KeyReading, SignerReading } from '../../domain/tessera/gather-keys.ts';
 
-/** All inputs to the decisions about one TesseraNode, as read by `gather`. */
 export interface TesseraObservation extends OtherTesserasObservation {
   readonly now: Date;
   readonly tessera: TesseraNode;
@@ -27,21 +26,15 @@ export interface TesseraObservation extends OtherTesserasObservation {
     readonly members?: string | undefined;
     /** Value of MEMBER_CAS_ANNOTATION. */
     readonly memberOwners?: string | undefined;
-    /**
-     * CA that signs only the organization's GoQuorum nodes (see domain/tessera/secrets.ts). Holds both CAs during a
-     * rotation.
-     */
+    /** CA that signs only the organization's GoQuorum nodes (domain/tessera/secrets.ts). Both CAs during a rotation. */
     readonly nodes?: string | undefined;
   };
   /** State of the nodes' CA. Absent until its Secret exists. */
   readonly nodesCa?: NodesCaReading | undefined;
   /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
-  /**
-   * Keys in the order of `spec.keys`, each entry's generations oldest first. Empty while the namespace is not prepared.
-   */
+  /** In the order of `spec.keys`, each entry's generations oldest first. Empty until the namespace is prepared. */
   readonly keys: readonly KeyReading[];
   /** Signers of sealed keys, by name. */
   readonly signers: Readonly<Record<string, SignerReading>>;
@@ -53,7 +46,6 @@ export interface TesseraObservation extends OtherTesserasObservation {
   readonly statefulSet?: StatefulSet | undefined;
   /** Service `<tessera>-p2p-external`. */
   readonly externalService?: Service | undefined;
-  /** See `inClusterAliases`. */
   readonly aliases?: readonly HostAlias[] | undefined;
   /** Sorted by ordinal. */
   readonly pods: readonly Pod[];
@@ -63,7 +55,6 @@ export interface TesseraObservation extends OtherTesserasObservation {
   readonly cordoned?: readonly string[] | undefined;
 }
 
-/** The state of the consortium's other Tesseras. */
 export interface OtherTesserasObservation {
   /** `namespace/name` of a Tessera that is down and has been waiting to be scheduled for less than five minutes. */
   readonly pendingElsewhere?: string | undefined;
@@ -89,10 +80,7 @@ export type NodesCaReading =
 
 export type DatabaseReading =
   /** The namespace is not prepared yet. */
-  | { readonly kind: 'unread' }
-  /** `hasPassword` is whether the password Secret exists. */
-  | { readonly kind: 'embedded'; readonly hasPassword: boolean }
-  | PostgresReading;
+  { readonly kind: 'unread' } | { readonly kind: 'embedded'; readonly hasPassword: boolean } | PostgresReading;
 
 export interface PostgresReading {
   readonly kind: 'postgres';
@@ -115,7 +103,6 @@ export interface PostgresReading {
       }
     | {
         readonly kind: 'password';
-        /** Key of the password in the Secret. */
         readonly key: string;
         /** resourceVersion of the Secret. Absent if the Secret or the key is missing. */
         readonly version?: string | undefined;
@@ -125,14 +112,12 @@ export interface PostgresReading {
   readonly caSource: string;
 }
 
-/** The Tessera sidecar's response, or the reason why there is none. */
 export interface TesseraSidecarReading {
   readonly at: Date;
   readonly status?: TesseraStatus | undefined;
   readonly error?: string | undefined;
 }
 
-/** An entry of the pod's /etc/hosts. */
 export interface HostAlias {
   readonly ip: string;
   readonly hostnames: readonly string[];

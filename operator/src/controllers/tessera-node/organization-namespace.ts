@@ -1,10 +1,7 @@
 import { namespaceOf, organizationOf } from '../../domain/workload/membership.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/**
- * Returns the organization's namespace, which holds its CA, nodes and signers. It is the TesseraNode's own namespace
- * unless Tessera has a dedicated one.
- */
+/** The organization's namespace holds its CA, nodes and signers. Tessera may run in a dedicated one instead. */
 export function organizationNamespaceOf({
   tessera,
   consortium,

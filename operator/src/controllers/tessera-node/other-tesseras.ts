@@ -9,7 +9,6 @@ import { failedImages, type OtherTessera } from './failed-images.ts';
 import type { OtherTesserasObservation } from './observation.ts';
 import { isSurging } from './rollout.ts';
 
-/** A TesseraNode of the consortium with its cached children. */
 export interface Workload {
   readonly tessera: TesseraNode;
   readonly statefulSet?: StatefulSet | undefined;

@@ -36,7 +36,6 @@ class Cluster {
     this.#pods.splice(index, 1);
   };
 
-  /** Runs the parts of a reconcile that concern keys and pods. */
   reconcile = () => {
     const keys = Array.from({ length: this.#generation }, (_, index) => {
       const name = generationName('default', index + 1);
@@ -73,7 +72,6 @@ class Cluster {
     if (one) this.#pods[index] = { ...one, status: pod().status };
   };
 
-  /** Returns the database and keys of each serving pod. */
   serving = () =>
     this.#pods.filter(({ status }) => status?.conditions?.[0]?.status === 'True').map((one) => payloadAccess(one)!);
 }
@@ -86,7 +84,6 @@ function expectNothingLost({ published, serving }: Cluster): void {
   if (unread.length > 0 || databases.size > 1) throw new Error(`lost: ${JSON.stringify({ told: published, all })}`);
 }
 
-/** Runs the simulation until all pods serve with the newest key. */
 function settle(cluster: Cluster, replicas: number, sender: string): void {
   const { reconcile, createPods, start } = cluster;
   const round = [reconcile, createPods, reconcile, () => start(0), reconcile, () => start(1)];

@@ -18,12 +18,11 @@ export interface PayloadAccess {
 const DATABASE_ANNOTATION = `${GROUP}/payload-database`;
 const KEYS_ANNOTATION = `${GROUP}/payload-keys`;
 
-/** Returns the annotations for the pod template. */
 export function payloadAnnotations({ database, keys }: PayloadAccess): Record<string, string> {
   return { ...(database ? { [DATABASE_ANNOTATION]: database } : {}), [KEYS_ANNOTATION]: keys.join(',') };
 }
 
-/** Reads the annotations of a pod or template. Returns undefined if it predates them. */
+/** Returns undefined if the pod or template predates the annotations. */
 export function payloadAccess(of: Pick<PodTemplateSpec, 'metadata'> | undefined): PayloadAccess | undefined {
   const { [DATABASE_ANNOTATION]: database, [KEYS_ANNOTATION]: keys } = of?.metadata?.annotations ?? {};
   return keys === undefined ? undefined : { database, keys: keys.split(',') };

@@ -106,7 +106,7 @@ export function peersOf(
   return [...byUrl].map(([url, name]) => ({ name, url })).sort((a, b) => (a.url < b.url ? -1 : 1));
 }
 
-/** Plans Tessera's configuration. The observation must have no finding that blocks the template. */
+/** The observation must have no finding that blocks the template. */
 export function planOf(observation: TesseraObservation): TesseraPlan {
   const { directory, caBundles } = observation;
   if (!directory || !caBundles.members || !caBundles.nodes)

@@ -53,10 +53,7 @@ import { SIDECAR_POLL_SECONDS, TesseraSidecarWatch } from './watch.ts';
 
 /** Requeue delays, in seconds. User-supplied Secrets are not watched, so they are polled. */
 const REQUEUE_SECONDS = { userSecrets: 5, notReady: 10, nodesStopping: 1 } as const;
-/**
- * Lifetime of Tessera's certificates. It is not configurable, because Tessera reads them only at startup and each
- * renewal is a restart.
- */
+/** Not configurable: Tessera reads its certificates only at startup, so each renewal is a restart. */
 const TESSERA_DAYS = 90;
 const USER_SECRETS = new Set<string>([
   reasons.KeyNotFound,
@@ -78,7 +75,6 @@ interface Applied {
   readonly declared?: StatefulSet;
 }
 
-/** Reconciles TesseraNodes, and coordinates their restarts and evictions. */
 export class TesseraNodeReconciler {
   readonly #deps: ControllerDeps;
   readonly #lock: RolloutLock;
@@ -205,10 +201,7 @@ export class TesseraNodeReconciler {
     return { observation: { ...observation, statefulSet }, findings, renewSeconds, declared };
   }
 
-  /**
-   * Creates missing Secrets unless a finding is stalled, then gathers again, because another process may have created
-   * them first.
-   */
+  /** Gathers again afterwards, because another process may have created the Secrets first. */
   async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<TesseraObservation> {
     if (findings.some((finding) => finding.kind === 'stalled')) return observation;
     const { any, rotated } = await createSecrets(this.#deps, observation);
@@ -265,10 +258,7 @@ export class TesseraNodeReconciler {
     return second ? [first, second] : [first];
   }
 
-  /**
-   * Creates the configuration Secret.
-   * @returns the StatefulSet that uses it
-   */
+  /** Creates the configuration Secret, and returns the StatefulSet that uses it. */
   async #declareWorkload(observation: TesseraObservation, fingerprint: string): Promise<StatefulSet> {
     const frame = frameOf(observation);
     const start = planOf(observation);

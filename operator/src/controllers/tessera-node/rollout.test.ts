@@ -187,23 +187,33 @@ describe('the restart of two replicas', () => {
 });
 
 it.each<[string, StatefulSet, Pod[], boolean]>([
-  ['of the only pod', partial<StatefulSet>({ ...one, spec: { replicas: 1, template: {} } }), [old()], true],
-  ['of a pod that is not Ready', one, [old({ ready: false })], false],
   [
-    'of one of two replicas',
+    'a restart of the only pod ends service',
+    partial<StatefulSet>({ ...one, spec: { replicas: 1, template: {} } }),
+    [old()],
+    true,
+  ],
+  ['a restart of a pod that is not Ready does not end service', one, [old({ ready: false })], false],
+  [
+    'a restart of one of two replicas does not end service',
     { ...one, spec: { ...one.spec, replicas: 2 } },
     [old(), second({ revision: 'one' })],
     false,
   ],
   [
-    'of both replicas at once',
+    'a restart of both replicas at once ends service',
     { ...one, spec: { ...one.spec, replicas: 2 } },
     [old({ database: 'other' }), second({ revision: 'one', database: 'other' })],
     true,
   ],
-  ['beside a second pod', surging(60), [old(), second()], false],
-  ['after the second pod could not be scheduled', surging(25), [old(), second({ unschedulable: true })], false],
-])('endsService is true only if the last serving pod stops in turn: a restart %s', (_, set, pods, expected) => {
+  ['a restart beside a second pod does not end service', surging(60), [old(), second()], false],
+  [
+    'a restart after the second pod could not be scheduled does not wait for restarting nodes',
+    surging(25),
+    [old(), second({ unschedulable: true })],
+    false,
+  ],
+])('endsService: %s', (_, set, pods, expected) => {
   const decision = step(set, pods);
   expect(decision.kind === 'restart' && endsService(decision, pods)).toBe(expected);
   expect(decision.kind).toBe('restart');

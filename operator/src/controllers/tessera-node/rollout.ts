@@ -101,7 +101,6 @@ export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonl
   return !alone && !atOnce && serving.length > 0 && serving.every((one) => one === pod || one === twin);
 }
 
-/** Returns the event message for a rollout step, or undefined if no step was taken. */
 export function stepTaken(decision: Rollout): string | undefined {
   if (decision.kind === 'restart') {
     const { pod, twin, why } = decision;
@@ -126,9 +125,7 @@ interface Revision {
  * pod would take the place of the next pod that restarts.
  */
 const SCHEDULE_TIMEOUT_MS = 20_000;
-/**
- * A second pod still unscheduled after this long has lost its place, or the operator was down. It gets another attempt.
- */
+/** A second pod unscheduled for this long has lost its place, or the operator was down. It is tried again. */
 const RESCHEDULE_AFTER_MS = 60_000;
 
 /**
@@ -179,10 +176,7 @@ export function isSurging(statefulSet: StatefulSet | undefined, pods: readonly P
   return now.getTime() - last <= POD_WAIT_MS;
 }
 
-/**
- * Whether a Tessera's restart turn is over (see `restartIsOver`). A failing second pod also ends it, because the first
- * pod keeps serving.
- */
+/** Like `restartIsOver`, but a failing second pod also ends the turn, because the first pod keeps serving. */
 export function turnIsOver(
   { tessera, statefulSet, pods, now }: Pick<TesseraObservation, 'tessera' | 'statefulSet' | 'pods' | 'now'>,
   deleted: string | undefined,
@@ -213,7 +207,7 @@ const restart = (pod: Pod, statefulSet: StatefulSet, why: string): Restart => ({
   why: `${changed(pod, statefulSet).join(', ')}. ${why}`,
 });
 
-/** Lists the changes that cause a pod's restart, for the event. Tessera reads all of these only at startup. */
+/** Tessera reads all of these only at startup. */
 function changed(pod: Pod, statefulSet: StatefulSet): string[] {
   const template = statefulSet.spec?.template;
   const differs = (get: (of: PodTemplateSpec | undefined) => unknown) =>
@@ -230,7 +224,6 @@ function changed(pod: Pod, statefulSet: StatefulSet): string[] {
   return changes.length > 0 ? changes : ['a new pod template'];
 }
 
-/** Returns the name of the configuration Secret that a pod or template mounts. */
 export function configurationOf(of: PodTemplateSpec | undefined): string | undefined {
   const volumes = of?.spec?.volumes ?? [];
   return volumes.find(({ name }) => name === 'config')?.secret?.secretName;

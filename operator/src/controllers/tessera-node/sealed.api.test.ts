@@ -1,7 +1,4 @@
-/**
- * Tests sealed keys and their rotation against a real API server. The test writes the signer's status and holds its
- * private sealing key.
- */
+/** The test stands in for the signer: it writes the signer's status and holds the private sealing key. */
 
 import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
@@ -61,7 +58,6 @@ const annotate = (value: string) =>
     { metadata: { annotations: { 'quorum-operator.io/rotate-key': value } } },
   );
 
-/** Unseals a key as the signer would. */
 function opened(secret: Secret, name: string): { key: Buffer; sealed: SealedKey } {
   const sealed = JSON.parse(secretText(secret, `${name}.json`)!) as SealedKey;
   const padding = constants.RSA_PKCS1_OAEP_PADDING;
@@ -161,7 +157,7 @@ describe('rotation of a sealed key', () => {
       { name: 'default-g2', current: true, source: 'hsmSealed', createdAt: expect.any(String) },
       { name: 'default', current: false },
     ]);
-    await eventually(async () => (await configName()) !== config, 'another configuration is given to the next pod');
+    await eventually(async () => (await configName()) !== config, 'the pod template has a new configuration');
     const { items } = await client.list(EVENTS, { namespace });
     expect(items.some(({ reason }) => reason === 'KeyRotated')).toBe(true);
   });

@@ -135,7 +135,7 @@ describe('a TesseraNode in a dedicated namespace', () => {
       await eventually(async () => {
         const found = await get(CONFIGMAPS, `${consortium}-members`, namespace);
         return String(found?.data?.['members.json']).includes(url);
-      }, `the directory in ${namespace} lists it`);
+      }, `the directory in ${namespace} lists the Tessera`);
   });
 
   it("can be used by a node in the organization's namespace", async () => {

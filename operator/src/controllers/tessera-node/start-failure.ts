@@ -4,11 +4,9 @@ import { quotable } from '../../domain/workload/log-error.ts';
 import { START_SECONDS } from './build/containers.ts';
 import type { TesseraObservation } from './observation.ts';
 
-/** A Tessera startup failure, with the error from its log. */
 export interface StartFailure {
   readonly pod: string;
   readonly message: string;
-  /** Whether the error concerns the database, as opposed to the configuration, a vault or an unknown cause. */
   readonly isDatabaseError: boolean;
 }
 
@@ -23,10 +21,7 @@ const FRAME = /^\s*(at |\.\.\. \d+ (more|common))/;
 const ERROR_LINE = /error|exception|fatal|cause/i;
 const DATABASE_ERROR = /jdbc|sql|database|hikari|datasource|initialize pool|password authentication/i;
 
-/**
- * Returns the failure of the first pod whose Tessera exited on its own or hung at startup, and has not become Ready
- * since.
- */
+/** Finds the first pod whose Tessera exited on its own or hung at startup, and has not become Ready since. */
 export function startFailure({
   tessera,
   pods,
@@ -53,9 +48,7 @@ function hung({ message = '', startedAt = '', finishedAt = '' }: Terminated): bo
   return seconds >= START_SECONDS && seconds <= START_SECONDS + STOP_SECONDS && ERROR_LINE.test(message);
 }
 
-/**
- * Extracts the last error line from the log tail that the kubelet provides, without its timestamp, thread and level.
- */
+/** Strips the timestamp, thread and level. `log` is the tail that the kubelet provides. */
 function lastErrorLine(log: string): string | undefined {
   const lines = log.split('\n').filter((line) => line.trim() !== '' && !FRAME.test(line));
   const line = lines.findLast((one) => ERROR_LINE.test(one)) ?? lines.at(-1);

@@ -41,7 +41,6 @@ import { startFailure } from './start-failure.ts';
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });
 const failing = (reason: Reason, message: string): Verdict => ({ kind: 'failing', reason, message });
 
-/** Computes the kstatus verdict of a TesseraNode. */
 export function verdict(observation: TesseraObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
   const result = healthVerdict(observation, findings, rollout);
   const eviction = drain(observation);
@@ -69,10 +68,7 @@ function dnsOf(observation: TesseraObservation): DnsCondition[] {
   return dnsCondition(observation.tessera.status?.conditions, reports, observation.pods);
 }
 
-/**
- * Reports a database that rejects writes. Only a successful write clears it: a sidecar that does not respond is no sign
- * of recovery.
- */
+/** Only a successful write clears this verdict: a sidecar that does not respond is no sign of recovery. */
 function notWritable(observation: TesseraObservation, restart: Verdict | undefined): Verdict | undefined {
   const { tessera, database } = observation;
   const states = sidecarReports(observation).map(({ status }) => status.database.state);
@@ -120,10 +116,7 @@ function crashIn(observation: TesseraObservation, pod: Pod): Crash | undefined {
   return crashOf(pod, responded ? { companion: true } : {});
 }
 
-/**
- * Explains a failing container. Prefers the message of the key or database condition, which quotes the startup error
- * and adds context.
- */
+/** Prefers the message of the key or database condition, which quotes the startup error and adds context. */
 function troubleOf(
   observation: TesseraObservation,
   pod: Pod,
@@ -170,7 +163,7 @@ function peerCount(observation: TesseraObservation): number | undefined {
   return observation.directory && peersOf(observation.directory, frameOf(observation)).length;
 }
 
-/** Builds the status. Recorded keys are kept, so that a lost key can be detected. */
+/** Recorded keys stay in the status, so that a lost key can be detected. */
 export function status(observation: TesseraObservation, result: Verdict, now: Date): TesseraNodeStatus {
   const { tessera, pods } = observation;
   const previous = tessera.status;
@@ -245,7 +238,7 @@ function keyStatus({ name, publicKey, source, secretName, createdAt }: KeyInUse,
   };
 }
 
-/** Builds the status fields that the sidecars report. Previous values are kept while no sidecar responds. */
+/** Previous values are kept while no sidecar responds. */
 function observedFields(observation: TesseraObservation): Partial<TesseraNodeStatus> {
   const previous = observation.tessera.status;
   const all = sidecarReports(observation);
@@ -282,17 +275,14 @@ function databaseStatus(observation: TesseraObservation): TesseraNodeStatus['dat
   };
 }
 
-/**
- * Reports a pod that can leave a dump, if there is one. Prefers running pods, because during startup the process is not
- * yet the JVM.
- */
+/** Reports a pod that can leave a dump, if any. Prefers running pods: at startup the process is not yet the JVM. */
 function jvmOfAll(all: readonly TesseraStatus[]): TesseraNodeStatus['jvm'] {
   const running = all.filter(({ reachable }) => reachable);
   const reported = (running.length > 0 ? running : all).map(({ jvm }) => jvmStatus(jvm));
   return reported.find((jvm) => !jvm.dumpsOff) ?? reported[0];
 }
 
-/** Summarizes the dump settings. For a process that is not a JVM, only the kernel settings are meaningful. */
+/** For a process that is not a JVM, only the kernel settings are meaningful. */
 function jvmStatus(jvm: TesseraStatus['jvm']): NonNullable<TesseraNodeStatus['jvm']> {
   const { runtime, coreLimitZero, coreFilterZero, heapDumpOnOutOfMemory, coreDumpOnCrash, attachDisabled, perfData } =
     jvm;
@@ -311,7 +301,6 @@ function jvmStatus(jvm: TesseraStatus['jvm']): NonNullable<TesseraNodeStatus['jv
   };
 }
 
-/** Returns the conditions to set. Until the namespace is prepared, only the certificate condition can be known. */
 function conditionsOf(observation: TesseraObservation, now: Date) {
   if (observation.database.kind === 'unread') return certificateCondition(observation, now);
   return [
@@ -324,7 +313,6 @@ function conditionsOf(observation: TesseraObservation, now: Date) {
   ];
 }
 
-/** Returns the TesseraNode's certificates and its nodes' CA. */
 function issuedTo(observation: TesseraObservation): EnsuredCertificate[] | undefined {
   return observation.certificates && [...observation.certificates, ...nodesCaCertificate(observation)];
 }

@@ -20,7 +20,6 @@ import {
   tesseraConfig,
 } from './tessera-config.ts';
 
-/** Returns the Tessera sidecar's configuration, companion.json. */
 export function tesseraSidecarConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraSidecarConfigInput {
   const { database } = plan;
   return {
@@ -65,12 +64,12 @@ function nodeOf({ name, namespace, organization, consortium }: TesseraFrame) {
 
 type FileKey = Exclude<TesseraKeyPlan, { source: 'vault' }>;
 
-/** Returns the keys that Tessera reads from in-memory files. It fetches vault keys itself. */
+/** Tessera reads these keys from in-memory files. It fetches vault keys itself. */
 export function fileKeys({ keys }: Pick<TesseraPlan, 'keys'>): FileKey[] {
   return keys.filter((key): key is FileKey => key.source !== 'vault');
 }
 
-/** Returns keys.json, the configuration of the init container that writes keys and credentials to memory. */
+/** Configures the init container that writes keys and credentials to memory. */
 export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysConfigInput {
   const folder = (name: string) => `${keysPaths.secrets}/${name}`;
   const memory = tesseraPaths.keyFiles;
@@ -139,7 +138,6 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
   );
 }
 
-/** Returns the files of the configuration Secret that the Tessera container mounts. */
 export function tesseraFiles(configuration: Secret): string[] {
   return Object.keys(configuration.data ?? {})
     .filter((file) => file !== TESSERA_SIDECAR_FILE && file !== KEYS_FILE)

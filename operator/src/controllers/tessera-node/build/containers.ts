@@ -115,7 +115,7 @@ function vaultMounts(plan: TesseraPodPlan): VolumeMount[] {
   );
 }
 
-/** Builds the init container that writes keys and credentials to memory. Only this container mounts the key Secrets. */
+/** Writes keys and credentials to memory. Only this init container mounts the key Secrets. */
 export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
   return initSidecarContainer({
     name: 'keys',
@@ -144,7 +144,6 @@ export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Contai
 const DRIVER_FILE = 'postgresql.jar';
 const DRIVER_FOLDER = '/driver-volume';
 
-/** Builds the init container that copies the JDBC driver out of its image. */
 export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Container[] {
   if (!driver) return [];
   return [

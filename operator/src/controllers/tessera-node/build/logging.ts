@@ -21,12 +21,10 @@ const LOG_SETTINGS = `<configuration>
 const FILE = 'logback.xml';
 const logsKeys = (vaults: readonly VaultKey[]) => vaults.some(({ azure }) => azure !== undefined);
 
-/** Returns the logging configuration files. Empty if Tessera's defaults are safe. */
 export function logFiles(vaults: readonly VaultKey[]): Record<string, string> {
   return logsKeys(vaults) ? { [FILE]: LOG_SETTINGS } : {};
 }
 
-/** Returns the JVM options that select the files from `logFiles`. */
 export function logOptions(vaults: readonly VaultKey[]): string[] {
   return logsKeys(vaults) ? [`-Dlogback.configurationFile=${tesseraPaths.config}/${FILE}`] : [];
 }

@@ -21,7 +21,6 @@ export interface TesseraAccess {
   readonly organizationNamespace: string;
   /** The consortium's members outside this cluster. */
   readonly remote: RemotePeers;
-  /** Whether Tessera is exposed outside the cluster. */
   readonly exposed: boolean;
   readonly database?: { readonly peers: readonly PolicyPeer[]; readonly port: number } | undefined;
   /** Signers whose gateways unseal this Tessera's keys. */

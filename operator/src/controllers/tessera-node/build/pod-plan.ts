@@ -8,7 +8,6 @@ export interface TesseraPodPlan {
   readonly images: { readonly tessera: string; readonly sidecar: string };
   readonly replicas: number;
   readonly configSecret: string;
-  /** Files of the configuration Secret that Tessera mounts. */
   readonly configFiles: readonly string[];
   /** Keys stored in Secrets, each with its file name in the Secret. */
   readonly keys: readonly { readonly name: string; readonly secretName: string; readonly file: string }[];

@@ -41,10 +41,7 @@ export function externalTesseraService(
   );
 }
 
-/**
- * Builds Service `<tessera>`: P2P for other Tesseras, Q2T for the organization's nodes, and the sidecar's ops port for
- * monitoring.
- */
+/** Serves P2P to other Tesseras, Q2T to the organization's nodes, and the sidecar's ops port for monitoring. */
 export function tesseraService(frame: TesseraFrame): Service {
   const { name, namespace, owner } = frame;
   return manifest(

@@ -11,16 +11,12 @@ import type { TesseraPodPlan } from './pod-plan.ts';
 import { volumes } from './volumes.ts';
 
 const GRACE_SECONDS = 60;
-/** Pod annotation with the version of the database password's Secret. */
 export const PASSWORD_ANNOTATION = 'quorum-operator.io/database-password-version';
 
 /** StatefulSet annotation with the RFC 3339 time at which a temporary second pod was added for a restart. */
 const SURGE_ANNOTATION = 'quorum-operator.io/surge-since';
 
-/**
- * Builds StatefulSet `<tessera>`. It uses `OnDelete`, so only the operator replaces pods. It has a volume only for an
- * embedded database.
- */
+/** Uses `OnDelete`, so only the operator replaces pods. */
 export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): StatefulSet {
   const { name, namespace, owner } = frame;
   const annotations = {
@@ -75,7 +71,6 @@ export function withSurge(statefulSet: StatefulSet, since: Date | undefined): St
   return { ...statefulSet, metadata: { ...metadata, annotations }, spec: { ...spec, replicas: 2 } };
 }
 
-/** Returns when the temporary second pod was added, or undefined if there is none. */
 export function surgeSince(statefulSet: StatefulSet | undefined): Date | undefined {
   const since = new Date(statefulSet?.metadata.annotations?.[SURGE_ANNOTATION] ?? '');
   return Number.isNaN(since.getTime()) ? undefined : since;

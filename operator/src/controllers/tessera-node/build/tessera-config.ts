@@ -35,7 +35,6 @@ export type TesseraKeyPlan = {
 );
 
 export interface TesseraPlan {
-  /** The consortium's other Tesseras. */
   readonly peers: readonly { readonly name: string; readonly url: string }[];
   /** The first key is the default sender. */
   readonly keys: readonly TesseraKeyPlan[];
@@ -44,16 +43,12 @@ export interface TesseraPlan {
   readonly memberCas: readonly string[];
   /** CA certificate for the organization's GoQuorum nodes, in PEM format. */
   readonly nodesCa: string;
-  /** Whether the genesis enables privacy enhancements. */
   readonly privacyEnhancements?: boolean | undefined;
   /** Public keys whose payloads the user has abandoned. */
   readonly forgottenKeys?: readonly string[] | undefined;
 }
 
-/**
- * Whether the Tessera sidecar serves the Q2T port. Tessera returns 500 for the payloads of a forgotten key, which makes
- * geth exit.
- */
+/** Tessera returns 500 for a forgotten key's payloads, which makes geth exit, so the sidecar then serves Q2T. */
 export function relaysQ2T({ forgottenKeys = [] }: Pick<TesseraPlan, 'forgottenKeys'>): boolean {
   return forgottenKeys.length > 0;
 }
@@ -63,10 +58,7 @@ export function relaysQ2T({ forgottenKeys = [] }: Pick<TesseraPlan, 'forgottenKe
  * members, or a CA and its successor, may share a subject.
  */
 export const MEMBERS_FILE = 'members.jks';
-/**
- * Truststore password. It only lets Java check the file's integrity, and is not secret. It is passed in the
- * environment, because in the configuration it would look like a credential.
- */
+/** Not secret: Java only checks integrity with it. Passed in the environment so as not to look like a credential. */
 export const MEMBERS_PASSWORD = 'certificates';
 export const NODES_CA_FILE = 'nodes-ca.crt';
 
@@ -75,7 +67,7 @@ export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolea
   return database.kind === 'embedded' || database.client === undefined;
 }
 
-/** Returns Tessera's config.json, without the database password, which the `keys` container inserts. */
+/** Omits the database password, which the `keys` container inserts. */
 export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraConfiguration {
   return {
     // The allowlist compares addresses with host names, which fails behind Services. NetworkPolicies and certificates
@@ -147,7 +139,6 @@ function withQ2TSocket(server: ServerConfig): ServerConfig {
   return server.app === 'Q2T' ? { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${Q2T_SOCKET}` } : server;
 }
 
-/** Returns the vault settings of the keys that are in a vault. */
 export function plannedVaults({ keys: all }: Pick<TesseraPlan, 'keys'>): VaultKey[] {
   return all.flatMap((key) => (key.source === 'vault' ? [key.vault] : []));
 }

@@ -20,10 +20,7 @@ function secret(name: string, secretName: string, files?: Readonly<Record<string
 const sameNames = (files: readonly string[]) => Object.fromEntries(files.map((file) => [file, file]));
 const configMap = (name: string): Volume => ({ name, configMap: { name, defaultMode: 0o444 } });
 
-/**
- * Builds the pod's volumes. Secret volumes project only the items that a container reads. Decrypted keys and
- * credentials are kept only in memory.
- */
+/** Secret volumes project only the items that a container reads. Decrypted keys and credentials stay in memory. */
 export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
   const keys: Record<string, string> = plan.password
     ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
