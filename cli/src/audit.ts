@@ -16,13 +16,10 @@ export interface VerifyArguments {
   /** Path of the export, or `-` for standard input. */
   file: string;
   publicKeys: readonly string[];
-  /** Gateway log or earlier export that contains the last known checkpoint. */
   checkpoint?: string | undefined;
-  /** File with the checkpoint after which the export begins. */
   since?: string | undefined;
   /** File with JSON-RPC responses: transactions, or blocks with their transactions. */
   anchors?: string | undefined;
-  /** Accounts whose transactions count as anchors. */
   anchorAccounts?: readonly string[];
 }
 

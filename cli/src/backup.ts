@@ -52,10 +52,7 @@ async function request(client: KubeClient, namespace: string, name: string): Pro
   return requestedAt;
 }
 
-/**
- * Polls until the requested backup has finished.
- * @throws Error on timeout, or when the QuorumBackup does not exist
- */
+/** @throws Error on timeout, or when the QuorumBackup does not exist */
 async function waitForBackup(
   client: KubeClient,
   key: { namespace: string; name: string },

@@ -70,7 +70,7 @@ Permissions: list on checklistreports. --sign needs access to the gateway (docs/
   },
 });
 
-/** @returns the reports, and a staleness warning if the operator has stopped */
+/** `stopped` is a staleness warning, set if the operator has stopped. */
 async function read(
   values: Values,
   name: string | undefined,

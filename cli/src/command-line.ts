@@ -1,4 +1,3 @@
-/** Builds commander commands from typed definitions, with this program's exit codes and error messages. */
 import { Argument, Command, CommanderError, Help, Option } from 'commander';
 
 /**
@@ -29,7 +28,6 @@ type Value<Flags, Declared> = Declared extends { choices: readonly (infer Choice
       ? string | undefined
       : boolean;
 
-/** Parsed options by their long names. */
 export type ValuesOf<O> = { [Flags in keyof O as LongName<Flags>]: Value<Flags, O[Flags]> };
 
 export interface Definition<O extends Options = Options> {
@@ -47,11 +45,11 @@ export interface Definition<O extends Options = Options> {
   readonly actions?: Readonly<Record<string, string>>;
   readonly options?: O;
   readonly subcommands?: readonly Definition[];
-  /** @param args the unparsed arguments @returns the exit code */
+  /** Receives the unparsed arguments as `args`. Returns the exit code. */
   run?(values: ValuesOf<O>, positionals: string[], args: readonly string[]): Promise<number>;
 }
 
-/** Runs a command with the arguments that follow its name. @returns the exit code @throws Error for the user to read */
+/** Runs a command with the arguments after its name and returns the exit code. Errors are for the user. */
 export type Runnable = ((args: string[]) => Promise<number>) & { readonly definition: Definition };
 
 /** The exit code of an incomplete command; returning it prints the help. */
@@ -74,7 +72,7 @@ export function command<const O extends Options>(typed: Definition<O>): Runnable
   return Object.assign(execute, { definition });
 }
 
-/** @param args the arguments that the command will parse @param finish receives the exit code */
+/** `args` are the arguments that the command will parse. `finish` receives the exit code. */
 export function toCommander(
   definition: Definition,
   args: readonly string[] = [],
@@ -159,7 +157,6 @@ function usageError({ code, message }: CommanderError, title: string, usage: rea
   return new Error(`${problem}. See ${title} --help`);
 }
 
-/** @throws Error that lists the allowed values */
 export function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
   if (allowed.includes(value as T)) return value as T;
   throw new Error(`--${option} ${value}: expected one of ${allowed.join(', ')}`);

@@ -48,7 +48,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
   ] as const
 ).map(([name, summary, load]) => ({ name, summary, load }));
 
-/** Builds the top-level command. Commands that are not in `wanted` have only a name and a summary. */
+/** Commands that are not selected are not loaded, and have only a name and a summary. */
 export async function rootCommand(wanted: readonly (string | undefined)[]): Promise<Runnable> {
   const subcommands = commands.map(
     async ({ name, summary, load }): Promise<Definition> => ({

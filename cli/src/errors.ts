@@ -1,6 +1,5 @@
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 
-/** A permission that RBAC denied. */
 export interface MissingPermission {
   /** The user name that the API server authenticated. */
   readonly user: string;
@@ -25,7 +24,6 @@ export function missingPermission(error: unknown): MissingPermission | undefined
   return { user, verb, resource, group, namespace };
 }
 
-/** Describes a missing permission and the commands that grant it. */
 export function explainMissingPermission({ user, verb, resource, group, namespace }: MissingPermission): string {
   const of = group === '' ? resource : `${resource}.${group}`;
   const [where, kind, scope] =
@@ -43,7 +41,6 @@ export function explainMissingPermission({ user, verb, resource, group, namespac
   );
 }
 
-/** Formats an error for the user, without a stack trace. */
 export function explain(error: unknown): string {
   const permission = missingPermission(error);
   if (permission !== undefined) return explainMissingPermission(permission);

@@ -2,7 +2,6 @@ import type { Condition } from '@quorum-operator/common/api/common.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type OperatorState, operatorState } from './operator-lease.ts';
 
-/** A custom resource with the status that the operator stored. */
 export interface Reported {
   readonly kind: string;
   readonly metadata: { readonly namespace?: string; readonly name: string; readonly generation?: number };
@@ -18,7 +17,6 @@ export interface Freshness {
   readonly outdated: readonly string[];
 }
 
-/** @param more additional entries for `outdated` */
 export function freshnessOf(
   operator: OperatorState,
   objects: readonly Reported[],
@@ -28,7 +26,7 @@ export function freshnessOf(
   return { stale: operator.state === 'stopped' || outdated.length > 0, operator, outdated };
 }
 
-/** Reads the operator's Lease and evaluates freshness. Never throws. @param more additional entries for `outdated` */
+/** Never throws. `more` holds additional entries for `outdated`. */
 export async function readFreshness(
   client: KubeClient,
   objects: readonly Reported[],

@@ -1,13 +1,11 @@
 import { type Agent, request } from 'node:https';
 import { type Address, directAgent } from './route/agent.ts';
 
-/** The caller's JWT, and either a route's agent or what is needed to connect directly. */
 export type GatewayClientOptions = { readonly token: string } & (
   | { readonly url: string; readonly agent: Agent }
   | (Address & { readonly ca: string })
 );
 
-/** An error response from the gateway. The message contains the cause and the remedy. */
 export class GatewayError extends Error {
   override name = 'DoorError';
   readonly reason: string;
@@ -30,10 +28,7 @@ export class GatewayClient {
     this.#agent = 'agent' in options ? options.agent : directAgent(options);
   }
 
-  /**
-   * @param headers such as `quorum-session`
-   * @throws GatewayError; Error when the gateway cannot be reached or trusted
-   */
+  /** @throws GatewayError, or Error when the gateway cannot be reached or trusted */
   call<T>(method: string, path: string, body?: object, headers: Record<string, string> = {}): Promise<T> {
     const { url, token } = this.#options;
     const text = body === undefined ? undefined : JSON.stringify(body);

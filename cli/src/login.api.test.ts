@@ -1,4 +1,3 @@
-/** Tests that the CLI authenticates like kubectl, against a real API server. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

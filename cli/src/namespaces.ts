@@ -1,4 +1,3 @@
-/** `-n` and `-A` of the commands that list resources. */
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { ValuesOf } from './command-line.ts';
 
@@ -11,10 +10,7 @@ export const namespaceOptions = {
   ...allNamespacesOption,
 } as const;
 
-/**
- * @returns the selected namespaces; empty for all
- * @throws Error for an invalid namespace name
- */
+/** Returns an empty list for all namespaces. Throws for an invalid name. */
 export function namespacesOf(values: ValuesOf<typeof namespaceOptions>): string[] {
   if (values['all-namespaces']) return [];
   // As in kubectl, an empty value is the same as none.
@@ -38,10 +34,7 @@ interface Member {
   readonly spec: { readonly consortiumRef: { readonly name: string }; readonly organization: string };
 }
 
-/**
- * Lists the organizations that the namespaces select.
- * @param members the resources in those namespaces; an organization's Tessera may have its own namespace
- */
+/** `members` are the resources in those namespaces: an organization's Tessera may have its own namespace. */
 export function organizationsIn(
   consortium: Consortium,
   namespaces: readonly string[],
@@ -58,7 +51,6 @@ export function organizationsIn(
     );
 }
 
-/** Formats the message that replaces an empty table. */
 export function noneFound(what: string, namespaces: readonly string[]): string {
   const where = namespaces.length === 0 ? 'this cluster' : `namespace ${namespaces.join(' or ')}`;
   return `No ${what} found in ${where}.\n`;

@@ -20,7 +20,6 @@ export function accessOf(kubeconfig: string | undefined, context: string | undef
   };
 }
 
-/** Creates a client from `--kubeconfig` and `--context`. */
 export function cluster({ kubeconfig, context }: { kubeconfig?: string; context?: string }): KubeClient {
   return new KubeClient(accessOf(kubeconfig, context), { userAgent: 'kubectl-quorum' });
 }

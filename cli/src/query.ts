@@ -66,7 +66,6 @@ function blocksOf(rest: string[]): { from: number; to: number } {
   throw new Error('usage: kubectl quorum query rescan FROM TO, where FROM and TO are block numbers');
 }
 
-/** @throws Error for an invalid time */
 export function queryParameters(
   { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit?: string | undefined },
   now: Date,
@@ -94,7 +93,6 @@ function timeOf(name: string, given: string, now: Date): string {
   return time.toISOString();
 }
 
-/** Renders a query result as a table. */
 export function renderResult({ question, organization, since, until, block, rows, more }: LedgerQueryResult): string {
   const range = `${since ?? 'the beginning'} to ${until ?? 'now'}`;
   const head = `${question} of ${organization}, ${range}${block === null ? '' : `, observed up to block ${block}`}`;

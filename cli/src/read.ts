@@ -15,7 +15,6 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import { type MissingPermission, missingPermission } from './errors.ts';
 import { organizationsIn } from './namespaces.ts';
 
-/** The resources read from the cluster. Any list may be empty. */
 export interface NetworkState {
   readonly consortiums: readonly Consortium[];
   readonly quorumNodes: readonly QuorumNode[];
@@ -25,7 +24,6 @@ export interface NetworkState {
   readonly missing: readonly MissingPermission[];
 }
 
-/** A ChecklistReport's last write time and update interval. */
 export type ChecklistHeartbeat = Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>;
 
 export interface ListResult<T> {
@@ -57,10 +55,7 @@ export async function listReadable<T extends KubeObject>(
   return { items: lists.flatMap(({ items }) => items), missing: lists.flatMap(({ missing }) => missing) };
 }
 
-/**
- * Reads Consortiums, nodes and signers. Users with only namespaced permissions must pass `namespaces`; Consortiums are
- * cluster-scoped.
- */
+/** Users with only namespaced permissions must pass `namespaces`. Consortiums are cluster-scoped. */
 export async function readNetwork(client: KubeClient, namespaces: readonly string[] = []): Promise<NetworkState> {
   const [consortiums, quorumNodes, tesseraNodes, hsmSigners] = await Promise.all([
     listReadable(client, CONSORTIUMS),
@@ -85,12 +80,10 @@ export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMa
   );
 }
 
-/** Lists the namespaced resources. */
 export function membersOf(state: NetworkState): (QuorumNode | TesseraNode | HsmSigner)[] {
   return [...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners];
 }
 
-/** Keeps only the namespaced resources of one Consortium. */
 export function withMembers(state: NetworkState, consortium: string): NetworkState {
   const belongs = ({ spec }: QuorumNode | TesseraNode | HsmSigner): boolean => spec.consortiumRef.name === consortium;
   return {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 
-/** Starts a TCP relay on loopback and resolves once it listens. @param port 0 for any free port */
+/** Resolves once the relay listens on loopback. Port 0 selects a free port. */
 export async function startRelay(to: { host: string; port: number }, port: number): Promise<Server> {
   const server = createServer((client) => {
     const gateway = connect(to);
@@ -15,7 +15,6 @@ export async function startRelay(to: { host: string; port: number }, port: numbe
   return server;
 }
 
-/** Pipes one socket to another, and destroys the destination when the source closes. */
 function join(from: Socket, to: Socket): void {
   from.pipe(to);
   from.on('error', () => to.destroy());

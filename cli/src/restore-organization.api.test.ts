@@ -51,7 +51,6 @@ const identityOf = (name: string) =>
     40_000,
   );
 
-/** Writes a backup archive with the organization's node keys, CA and genesis. */
 async function backup(recipient: string): Promise<void> {
   const wanted: [ResourceType<UntypedObject>, string][] = [
     ...NODES.map((name): [ResourceType<UntypedObject>, string] => [SECRETS, `${name}-nodekey`]),

@@ -1,4 +1,3 @@
-/** Opens the folder or bucket that `kubectl quorum restore --from` names. */
 import { existsSync } from 'node:fs';
 import { defaultStsEndpoint } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { Destination } from '@quorum-operator/common/formats/backup/destination.ts';

@@ -1,7 +1,3 @@
-/**
- * `kubectl quorum restore`: decrypts and verifies a backup on the workstation, and extracts or applies its contents.
- */
-
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -23,7 +19,7 @@ import { command, INCOMPLETE, type Runnable } from './command-line.ts';
 import { cluster, clusterOptions } from './options.ts';
 import { bucketOptions, openBackupSource } from './restore-source.ts';
 
-/** Reads the age identities in a file and ignores other lines. @throws Error that does not reveal the file's content */
+/** Ignores lines that are not age identities. Errors do not reveal the file's content. */
 export function readIdentities(file: string): string[] {
   const lines = decodeSecret(readFileSync(file))
     .split('\n')
@@ -117,7 +113,7 @@ function isCa({ kind, metadata }: BackupObject): boolean {
   return kind === 'Secret' && metadata.name === objectNames.organizationCa;
 }
 
-/** Creates the objects, the CA last. @throws Error before creating anything if an object already exists */
+/** Creates the objects, the CA last. Throws before creating any if one already exists. */
 export async function apply(
   objects: readonly BackupObject[],
   wanted: readonly string[],

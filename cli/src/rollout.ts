@@ -12,7 +12,6 @@ import { cluster, clusterOptions, outputOption } from './options.ts';
 import { listReadable } from './read.ts';
 import { oneLine, table } from './table.ts';
 
-/** Input of `rollout status`. */
 export interface RolloutState {
   readonly consortiums: readonly Consortium[];
   readonly nodes: readonly QuorumNode[];
@@ -53,7 +52,6 @@ export function renderRollout(state: RolloutState, namespaces: readonly string[]
   );
 }
 
-/** Whether a rollout has failed or is blocked, a chain has halted, or the status is stale. */
 export function isBroken(state: RolloutState): boolean {
   return (
     state.nodes.some(({ status }) => ['Failed', 'RolledBack'].includes(status?.rollout?.phase ?? '')) ||
@@ -76,10 +74,7 @@ function phaseOf(node: QuorumNode): string {
   return conditionOf(node, 'Reconciling')?.status === 'True' ? 'Waiting' : phase;
 }
 
-/**
- * Returns the problem that blocks a node's latest spec until a user acts. A failed rollout has its own phase and
- * message.
- */
+/** The problem that blocks the latest spec until a user acts. A failed rollout has its own phase and message. */
 function obstacle(node: QuorumNode): string | undefined {
   const stalled = conditionOf(node, 'Stalled');
   const hasFailed = ['Failed', 'RolledBack'].includes(node.status?.rollout?.phase ?? '');

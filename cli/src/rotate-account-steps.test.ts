@@ -77,7 +77,7 @@ const nothing = { native: 0n, tokens: {}, open: 0 };
 const currentStep = (changes: Partial<SignerState>, more: Partial<Rotation> = {}) =>
   rotationSteps(signer(changes), { ...rotation, ...more }).find(({ state }) => state === 'now');
 
-describe('the current step', () => {
+describe('the current step of an account rotation', () => {
   it.each<[string, Partial<SignerState>, Partial<Rotation>, object]>([
     [
       'declares the new key together with its policies',

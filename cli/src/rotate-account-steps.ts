@@ -1,4 +1,3 @@
-/** Derives the progress of an account rotation from the HsmSigner's spec and status. No I/O. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 
 export interface Rotation {
@@ -13,7 +12,6 @@ export interface Rotation {
   readonly served?: readonly string[] | undefined;
 }
 
-/** An account's balances and pending transactions. */
 export interface Holdings {
   /** Wei. */
   readonly native: bigint;
@@ -101,7 +99,6 @@ function declared(signer: HsmSigner, rotation: Rotation): StepResult {
   return { done: false, patch: { spec: { keys: [...keys, { name: rotation.to }], ...policies } } };
 }
 
-/** Returns the reason why the signer is not Ready for its current spec, if any. */
 function notReady({ status, metadata }: HsmSigner): string | undefined {
   const conditions = status?.conditions ?? [];
   const ready = conditions.find(({ type }) => type === 'Ready');

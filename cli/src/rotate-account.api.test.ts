@@ -122,7 +122,7 @@ test('rotates an account step by step', async () => {
   const first = await run('--check');
   expect(first.code).toBe(1);
   expect(first.text).toContain('"name": "second"');
-  expect((await get()).spec.keys).toEqual([{ name: 'default' }]); // Unchanged without --apply.
+  expect((await get()).spec.keys).toEqual([{ name: 'default' }]);
 
   // The operator updates the status between the command's read and its patch.
   const patch = KubeClient.prototype.patch;

@@ -108,7 +108,6 @@ export function repositoryOf({ metadata }: KubeObject): string | undefined {
   return found && `${found}: ${labels[found] ?? annotations[found]}`;
 }
 
-/** Queries a gateway for an account's holdings and for the addresses that it signs for. */
 async function queryHoldings(
   gateway: GatewayClient,
   address: string,
@@ -145,10 +144,7 @@ async function queryHoldings(
   };
 }
 
-/**
- * Counts an account's accepted transactions that are not yet in a block. Reads all pages, because newer transactions of
- * other accounts can fill the first ones.
- */
+/** Reads all pages, because newer transactions of other accounts can fill the first ones. */
 export async function countPendingTransactions(gateway: Pick<GatewayClient, 'call'>, address: string): Promise<number> {
   let count = 0;
   for (const state of ['accepted', 'signed', 'sent']) {

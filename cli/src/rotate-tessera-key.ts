@@ -13,7 +13,6 @@ import { table } from './table.ts';
 
 type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 
-/** Builds the value of the rotation annotation. @throws Error when no selected key can be rotated */
 export function rotationValue({ spec, metadata }: TesseraNode, key: string | undefined, now: Date): string {
   const listed = spec.keys.map(({ name }) => name).join(', ');
   const wanted = spec.keys.filter(({ name }) => key === undefined || name === key);
@@ -40,7 +39,6 @@ export function renderKeys(keys: Keys, now: Date): string {
   return table([['KEY', 'STATUS', 'SOURCE', 'AGE (DAYS)', 'PUBLIC KEY'], ...rows]);
 }
 
-/** Names of the keys that are in use now and were not before. */
 export function newKeys(before: Keys, after: Keys): string[] {
   const known = new Set(before.map(({ name }) => name));
   return after.filter(({ name, current }) => current && !known.has(name)).map(({ name }) => name);

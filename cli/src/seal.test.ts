@@ -83,7 +83,7 @@ test.each([
   [['--signer', 'absent'], /HsmSigner demo-alpha\/absent does not exist/],
   [['--key', 'default-g2'], /--key default-g2/],
   [['--key', 'Tm1'], /--key Tm1/],
-])('bad arguments are refused: %#', async (args, cause) => {
+])('refuses bad arguments (case %#)', async (args, cause) => {
   await expect(run(...args)).rejects.toThrow(cause);
 });
 
@@ -100,7 +100,7 @@ test.each([
     tesseraNode({ keys: [{ name: 'default', hsmSealed: { signerRef: { name: 'b' } } }] }),
     /--signer b/,
   ],
-])('a Secret that could not be used is refused: %s %#', async (name, object, cause) => {
+])('refuses to print a Secret that the state of %s makes unusable (case %#)', async (name, object, cause) => {
   objects.set(`demo-alpha/${name}`, object);
   await expect(run()).rejects.toThrow(cause);
 });

@@ -9,13 +9,12 @@ export type Terminal = Readable & { isTTY?: boolean; setRawMode?(raw: boolean): 
 export interface SecretSource {
   /** Value of an option such as `--password-file`. `-` is standard input. */
   file?: string | undefined;
-  /** Text of the terminal prompt. */
   prompt: string;
   /** The option to name when there is no terminal. */
   option: string;
 }
 
-/** @param file `-` is standard input @throws Error that names the option */
+/** `-` reads standard input. */
 export function readSecretFile(option: string, file: string, input?: Readable): Promise<Buffer> {
   return (file === '-' ? buffer(input ?? process.stdin) : readFile(file)).catch(({ code }: NodeJS.ErrnoException) => {
     throw new Error(`${option} ${file}: ${code}. Check the path and its permissions.`);
@@ -49,12 +48,10 @@ export async function readSpellings(
   return spellings;
 }
 
-/** Returns the primary spelling from `readSpellings`. */
 export async function readSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
   return (await readSpellings(source, input, output))[0]!;
 }
 
-/** Reads a new secret. At a terminal, prompts twice to catch typos. */
 export async function readNewSecret(source: SecretSource, input?: Terminal, output?: Writable): Promise<string> {
   const first = await readSecret(source, input, output);
   if (source.file !== undefined) {
@@ -71,7 +68,6 @@ export async function readNewSecret(source: SecretSource, input?: Terminal, outp
 const ENTER = new Set(['\r', '\n', '\u0004']);
 const BACKSPACE = new Set(['\u007f', '\b']);
 
-/** Reads a line without echo. @throws Error without a terminal */
 export function promptHidden(prompt: string, option: string, input: Terminal, output: Writable): Promise<string> {
   if (input.isTTY !== true || input.setRawMode === undefined) {
     return Promise.reject(

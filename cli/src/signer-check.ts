@@ -1,5 +1,3 @@
-/** `kubectl quorum signer check`: requests a check Job from the operator and prints its report. */
-
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -14,7 +12,6 @@ import type { Values } from './signer-options.ts';
 
 const POLL_MS = 500;
 
-/** @returns the exit code: 1 when a step failed */
 export async function check(values: Values, rest: readonly string[]): Promise<number> {
   const { namespace } = values;
   const [name = values.signer, ...more] = rest;

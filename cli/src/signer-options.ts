@@ -5,7 +5,6 @@ import { readTokenFile } from './proxy/token-file.ts';
 import { routeOptions } from './route/options.ts';
 import { withRoute } from './route/route.ts';
 
-/** Options for the route to a gateway and for the caller's JWT. */
 export const gatewayOptions = { '--token-file <FILE>': 'File that contains your JWT', ...routeOptions } as const;
 
 export const signerOptions = {
@@ -35,7 +34,6 @@ export type Values = ValuesOf<typeof signerOptions>;
 
 export type GatewayValues = Partial<ValuesOf<typeof gatewayOptions> & Pick<Values, 'signer'>>;
 
-/** Reads the caller's JWT. @throws Error when there is no token */
 export async function tokenOf(values: GatewayValues): Promise<string> {
   const file = values['token-file'];
   if (file === undefined)
@@ -44,7 +42,6 @@ export async function tokenOf(values: GatewayValues): Promise<string> {
   return readTokenFile(file, (value) => /^(?![{["])[\x21-\x7e]+$/.test(value));
 }
 
-/** Calls `use` with the signer's gateway and the caller's JWT, then closes the route. */
 export async function withGateway<T>(
   values: GatewayValues,
   use: (gateway: GatewayClient, token: string, signer: string | undefined) => Promise<T>,
@@ -55,7 +52,6 @@ export async function withGateway<T>(
 
 type SecretOption = 'password-file' | 'new-password-file' | 'pin-file' | 'code-file';
 
-/** Builds the SecretSource for an option. */
 export const sourceOf = (values: Values, option: SecretOption, prompt: string) => ({
   file: values[option],
   prompt,

@@ -13,7 +13,6 @@ export interface CurrentPin {
 }
 
 interface PinSource {
-  /** Description of the source, for error messages. */
   readonly name: string;
   readonly text: string;
   readonly raw: string;

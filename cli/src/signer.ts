@@ -24,7 +24,6 @@ interface Session {
   expiresAt: string;
 }
 
-/** Context of one `kubectl quorum signer` action. */
 interface Run {
   readonly values: Values;
   readonly rest: string[];

@@ -136,7 +136,7 @@ test.each([
   ['relay --to alpha-signer', /--to alpha-signer: .*HOST:PORT/],
   ['relay --to alpha-signer:8443 --listen 99999', /--listen 99999: .*port/],
   ['signer users --token-file LICENSE', /--token-file LICENSE: .*JWT/],
-])('%s fails with the expected syntax', (command, message) => {
+])('%s exits with 1 and prints the correct usage', (command, message) => {
   copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
   expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(message) });
 });

@@ -15,7 +15,6 @@ import { age, table } from './table.ts';
 
 type Row = readonly string[];
 
-/** A Consortium and the resources that refer to it. */
 interface Network {
   readonly name: string;
   /** Absent if the Consortium does not exist or cannot be read. */
@@ -31,11 +30,7 @@ interface Context {
   readonly namespaces: readonly string[];
 }
 
-/**
- * Renders each network with its organizations, nodes and problems.
- * @param checklists report heartbeats, keyed by Consortium name
- * @param namespaces the namespaces that `state` was read from; empty for all
- */
+/** `checklists` is keyed by Consortium name. `namespaces` are those that `state` covers; empty for all. */
 export function renderStatus(
   state: NetworkState,
   now: Date,
@@ -61,10 +56,7 @@ export function isHealthy(
   return state.missing.length === 0 && networksOf(state, checklists).every((one) => allProblems(one, now).length === 0);
 }
 
-/**
- * Describes each checklist that has missed its heartbeat. This also detects an operator that holds its Lease but does
- * no work.
- */
+/** A missed checklist heartbeat also reveals an operator that holds its Lease but does no work. */
 export function overdueChecklists(
   state: NetworkState,
   now: Date,
@@ -92,10 +84,7 @@ function allProblems(network: Network, now: Date): Problem[] {
   return [...overdue(network, now), ...problemsOf(network.resources)];
 }
 
-/**
- * Reports a missed checklist heartbeat. Without an operator, conditions keep their last value regardless of the
- * network's state.
- */
+/** Without an operator, conditions keep their last value regardless of the network's state. */
 function overdue({ consortium, checklist }: Network, now: Date): Problem[] {
   if (!consortium || !checklist || consortium.spec.suspend === true || consortium.metadata.deletionTimestamp) return [];
   if (staleness(checklist, now) === undefined) return [];

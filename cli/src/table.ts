@@ -9,7 +9,6 @@ export function table(rows: readonly (readonly string[])[]): string {
   return `${rows.map(line).join('\n')}\n`;
 }
 
-/** Formats an age in seconds below two minutes, then in minutes, hours or days. */
 export function age(since: Date, now: Date): string {
   const seconds = Math.max(0, Math.round((now.getTime() - since.getTime()) / 1000));
   if (seconds < 120) return `${seconds}s`;
@@ -18,18 +17,16 @@ export function age(since: Date, now: Date): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** Formats a count with its noun: `1 control`, `2 controls`. */
 export function count(number: number, one: string, many = `${one}s`): string {
   return `${number} ${number === 1 ? one : many}`;
 }
 
-/** Joins at most `most` items: `a, b, c and 2 more`. */
 export function listed(items: readonly string[], most = 6): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;
 }
 
-/** Collapses text from the cluster to one line without control characters, at most `most` characters long. */
+/** Collapses text from the cluster to one truncated line without control characters. */
 export function oneLine(text: string, most = Number.POSITIVE_INFINITY): string {
   const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
   return line.length > most ? `${line.slice(0, most - 1)}…` : line;

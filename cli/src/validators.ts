@@ -76,7 +76,6 @@ function observed({ metadata, status }: QuorumNode): Pick<ValidatorRow, 'node' |
   };
 }
 
-/** Renders one table per network, with the number of validators that must seal. */
 export function renderValidators(
   state: Pick<NetworkState, 'consortiums' | 'quorumNodes' | 'missing'>,
   namespaces: readonly string[] = [],

@@ -6,7 +6,6 @@ import {
 } from '../src/api/crd.ts';
 import type { ApiClient } from './api-server/api-client.ts';
 
-/** Installs the CRDs on a test's API server and waits until they are served. */
 export async function installCrds(api: ApiClient): Promise<void> {
   const crds = [...kindDefinitions.map(customResourceDefinition), ...reportDefinitions.map(reportResourceDefinition)];
   for (const crd of crds) {

@@ -3,7 +3,6 @@ import { onTestFinished } from 'vitest';
 import { connect, type KubeClient } from '../src/kube/client.ts';
 import { NAMESPACES } from '../src/kube/resources.ts';
 
-/** Creates a client that is closed when the test finishes. */
 export function testClient(kubeconfig: string): KubeClient {
   const client = connect({ kubeconfig });
   onTestFinished(() => client.close());
@@ -23,13 +22,11 @@ export async function countWrites(client: KubeClient): Promise<number> {
   return values.filter(({ labels }) => labels.method !== 'GET').reduce((sum, { value }) => sum + value, 0);
 }
 
-/** Counts all of the client's requests. */
 export async function countRequests(client: KubeClient): Promise<number> {
   const { values } = await client.metrics.requests.get();
   return values.reduce((sum, { value }) => sum + value, 0);
 }
 
-/** Polls until `probe` returns a truthy value, and returns that value. */
 export async function eventually<T>(
   probe: () => T | Promise<T>,
   what: string,

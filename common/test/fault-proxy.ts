@@ -3,7 +3,6 @@ import { request as httpsRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { kubeconfigAccess } from '../src/kube/credentials.ts';
 
-/** A fault to inject instead of forwarding a request. */
 export type Fault =
   | { kind: 'answer'; status: number; reason?: string; headers?: Record<string, string> }
   /** Resets the connection without a response. */
@@ -79,7 +78,6 @@ export class FaultProxy {
     return this.requests.filter(({ method, isWatch }) => method === 'GET' && !isWatch);
   }
 
-  /** Resets the connections of all open watches. */
   cutWatches(): void {
     for (const { response } of this.#watches) {
       response.socket?.resetAndDestroy();
@@ -94,7 +92,6 @@ export class FaultProxy {
     }
   }
 
-  /** Writes arbitrary text into the open watches. */
   injectIntoWatches(text: string): void {
     for (const { response } of this.#watches) {
       response.write(text);

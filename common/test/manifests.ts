@@ -1,4 +1,3 @@
-/** Types for Kubernetes objects in tests. */
 import type { KubeObject } from '../src/kube/types.ts';
 
 type DeepPartial<T> = T extends readonly (infer Item)[]

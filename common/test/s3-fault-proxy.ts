@@ -21,10 +21,7 @@ export interface Reply {
   readonly breakAfter?: number;
 }
 
-/**
- * @param forward sends the request to the real server @returns the reply, or `reset` to close the connection without a
- * response
- */
+/** `forward` sends the request to the real server. `reset` closes the connection without a response. */
 export type Fault = (request: Exchange, forward: () => Promise<Reply>) => Promise<Reply | 'reset'> | Reply | 'reset';
 
 export interface FaultyProxy {

@@ -22,7 +22,6 @@ const SERVICES = ['master', 'volume', 'filer', 's3'] as const;
 export interface SeaweedFs {
   /** URL of S3 and STS. */
   readonly endpoint: string;
-  /** CA certificate in PEM. */
   readonly ca: string;
   /** Certificate for additional test servers on localhost and its subdomains. */
   readonly tls: { readonly cert: string; readonly key: string };

@@ -1,4 +1,3 @@
-/** Default output of `kubectl quorum checklist`: one line per control, failures first, each remedy once. */
 import { age, count, listed, oneLine, table } from '../table.ts';
 import { countsOf, renderCounts } from './summary.ts';
 import { type ChecklistView, type ControlView, type Row, subject } from './view.ts';

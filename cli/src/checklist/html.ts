@@ -18,10 +18,7 @@ const VERDICT_SYMBOLS = { Pass: '✓', Fail: '✗', Attested: '✎', NotApplicab
 const VERDICT_LABELS = { Pass: 'Pass', Fail: 'Fail', Attested: 'Attested', NotApplicable: 'Not applicable' } as const;
 const NAMES = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 
-/**
- * Renders the report as a self-contained page without scripts. signature.ts supplies the footer.
- * @returns everything up to `</main>` and a line feed
- */
+/** Renders a self-contained page up to `</main>` and a line feed. signature.ts supplies the footer. */
 export function renderHtml(view: ChecklistView): string {
   const title = `Security checklist for Consortium ${view.consortium}`;
   const hash = createHash('sha256').update(style).digest('base64');
@@ -63,7 +60,6 @@ ${overview(view.controls)}${groups(view.controls)
 function overview(controls: readonly ControlView[]): string {
   const failing = controls.filter(({ verdict }) => verdict === 'Fail');
   if (failing.length === 0) return '';
-  // Relaxed controls go last.
   const sorted = failing.toSorted((a, b) => Number(a.relaxed) - Number(b.relaxed));
   const rows = sorted.map(({ id, sentence, relaxed, rows: all }) => {
     const count = all.filter(({ verdict }) => verdict === 'Fail').length;
@@ -114,7 +110,6 @@ function time(text: string): string {
   return `<time datetime="${escapeHtml(text)}">${escapeHtml(text.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'))}</time>`;
 }
 
-/** Escapes text for HTML elements and quoted attributes. */
 export function escapeHtml(text: string): string {
   const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
   return text.replace(/[&<>"']/g, (character) => entities[character]!);

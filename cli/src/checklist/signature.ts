@@ -10,7 +10,6 @@ export function sha256(text: string | Uint8Array): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Footer of an unsigned page. */
 export const unsignedFooter = `${MARK}<p class="soft">This page is not signed.</p>\n</footer>\n</body>\n</html>\n`;
 
 /**
@@ -44,16 +43,12 @@ ${rows.map(([term, text]) => `<dt>${escapeHtml(term)}</dt><dd class="id">${escap
 export interface VerifiedReport {
   readonly ok: boolean;
   readonly faults: readonly string[];
-  /** The signed report, if it could be parsed. */
   readonly signed?: SignedReport | undefined;
   /** Whether the caller trusts the signing key. False if no key was given. */
   readonly trustedKey: boolean;
 }
 
-/**
- * Verifies a signed page offline.
- * @param keys trusted public keys, as PEM or as 0x04 and 128 hex digits. If empty, any signing key is accepted.
- */
+/** Verifies offline against `keys` (PEM, or 0x04 and 128 hex digits). With no keys, any signer is accepted. */
 export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedReport {
   const trusted = keys.map(publicKeyOf);
   const bytes = Buffer.from(page);
@@ -108,7 +103,6 @@ function parseFooter(end: string): SignedReport | undefined {
   }
 }
 
-/** Renders the footer, or an empty string if the statement has missing or mistyped fields. */
 function tryRenderFooter(report: SignedReport): string {
   try {
     return signedFooter(report);
@@ -117,10 +111,7 @@ function tryRenderFooter(report: SignedReport): string {
   }
 }
 
-/**
- * Normalizes a key to lowercase hex with 0x04.
- * @throws Error when the key is neither PEM nor hex
- */
+/** Normalizes a PEM or hex key to lowercase hex with 0x04. Throws for anything else. */
 function publicKeyOf(key: string): string {
   const text = key.trim();
   if (/^0x04[0-9a-fA-F]{128}$/.test(text)) return text.toLowerCase();

@@ -1,4 +1,3 @@
-/** Stylesheet of the HTML report: light or dark by the reader's preference, and black on white in print. */
 export const style = `
 :root{color-scheme:light dark;--ink:#1b1f24;--soft:#57606a;--paper:#fff;--band:#f4f6f8;--line:#d0d7de;--pass:#0b6b2e;--fail:#b3141c;--attested:#7a4b00;--none:#57606a;--fail-band:#fdecec}
 @media (prefers-color-scheme:dark){:root{--ink:#e6e9ed;--soft:#a3adb8;--paper:#14181d;--band:#1d232a;--line:#3a434d;--pass:#5fd38a;--fail:#ff8a8a;--attested:#e8b45a;--none:#a3adb8;--fail-band:#3a1c1f}}

@@ -2,7 +2,6 @@ import { oneLine, table } from '../table.ts';
 import { type ChecklistView, duration, type Row, subject } from './view.ts';
 
 const VERDICT_LABELS = { Pass: 'pass', Fail: 'FAIL', Attested: 'attested', NotApplicable: 'n/a' } as const;
-/** Marks a control that is not met, and that environment Development does not require. */
 export const RELAXED = 'not required in Development';
 
 /** `-o wide`: one line per control and object, then each failure with its remedy. */
@@ -70,7 +69,6 @@ function head({ consortium, generatedAt, summary, relaxed, selection }: Checklis
   return `Consortium ${consortium}, ${generatedAt}: ${Pass} pass, ${Fail} fail${relaxed > 0 ? ` (${relaxed} of them ${RELAXED})` : ''}, ${Attested} attested, ${NotApplicable} not applicable.${selectionNote}`;
 }
 
-/** Formats the age of the observation at the time the report was written. */
 export function ageOf({ ageSeconds }: Row): string {
   return ageSeconds === undefined ? '-' : duration(ageSeconds);
 }

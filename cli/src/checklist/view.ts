@@ -8,7 +8,6 @@ import type {
 /** Time beyond the report's `heartbeatSeconds` after which it is stale. */
 const GRACE_SECONDS = 60;
 
-/** Prefix of every staleness warning. */
 export const STALE = 'The report is stale:';
 
 /** The verdict of one control for one object. */
@@ -28,7 +27,6 @@ export interface ControlView {
   readonly rows: readonly Row[];
 }
 
-/** A ChecklistReport prepared for rendering. */
 export interface ChecklistView {
   readonly consortium: string;
   readonly generatedAt: string;
@@ -51,10 +49,7 @@ export interface Selection {
   readonly failing?: boolean;
 }
 
-/**
- * @param now used to detect a stale report
- * @throws Error for an unknown control
- */
+/** @throws Error for an unknown control */
 export function buildView(
   report: ChecklistReport,
   now: Date,
@@ -85,17 +80,14 @@ export function buildView(
   };
 }
 
-/** Whether the report is current and no selected control fails. */
 export function passes({ stale, controls }: ChecklistView): boolean {
   return stale === undefined && controls.every(({ verdict }) => verdict !== 'Fail');
 }
 
-/** Groups controls by the ID prefix before the dot, in report order. */
 export function groups(controls: readonly ControlView[]): [string, ControlView[]][] {
   return [...Map.groupBy(controls, ({ id }) => id.split('.')[0]!)];
 }
 
-/** Names the object of a row, such as `QuorumNode demo-alpha/alpha-member`. */
 export function subject({ kind, namespace, name }: Pick<Row, 'kind' | 'namespace' | 'name'>): string {
   return `${kind} ${namespace === '' ? name : `${namespace}/${name}`}`;
 }
@@ -136,7 +128,6 @@ function rowOf(scope: ScopeVerdict, generatedAt: string): Row {
   };
 }
 
-/** Returns a warning if the report has missed its heartbeat. */
 export function staleness(
   { generatedAt, heartbeatSeconds }: Pick<ChecklistReport, 'generatedAt' | 'heartbeatSeconds'>,
   now: Date,

@@ -5,7 +5,7 @@ import type { BlockLine } from './chain.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
 
-/** Reads the exported blocks in order. @param from files that end before this block are skipped */
+/** Reads the exported blocks in order, skipping files that end before block `from`. */
 export async function* blockLines(folder: ExportFolder, from = 0): AsyncIterable<BlockLine> {
   const files = folder.files
     .filter(({ name, to }) => name.endsWith('.jsonl') && name.startsWith('blocks-') && to! >= from)
@@ -30,7 +30,6 @@ interface Receipt {
   readonly logs?: readonly { readonly address: string }[];
 }
 
-/** Collects the addresses of senders, recipients, created contracts, log emitters, proposers and genesis accounts. */
 async function addresses(folder: ExportFolder, alloc: readonly string[]): Promise<string[]> {
   const found = new Set(alloc.map((address) => `0x${address.replace(/^0x/, '')}`.toLowerCase()));
   const add = (value: unknown) => {

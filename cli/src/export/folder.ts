@@ -12,16 +12,13 @@ export interface ExportedFile {
   /** First and last block. Set only for block files. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** Hash of the file's last block. */
   readonly lastHash?: string | undefined;
 }
 
-/** Content of `manifest.json`. */
 export interface Manifest {
   readonly format: 'quorum-export/1';
   readonly chainId: number;
   readonly genesisHash: string;
-  /** Last exported block. */
   readonly head: { readonly number: number; readonly hash: string };
   readonly files: readonly ExportedFile[];
 }
@@ -43,10 +40,7 @@ export class ExportFolder {
     this.#head = before?.head ?? { number: 0, hash: chain.genesisHash };
   }
 
-  /**
-   * Creates the directory or resumes the export in it.
-   * @throws Error when it holds an export of another chain
-   */
+  /** Creates the directory or resumes its export. Throws if that export is of another chain. */
   static async open(path: string, chain: Pick<Manifest, 'chainId' | 'genesisHash'>): Promise<ExportFolder> {
     await mkdir(path, { recursive: true, mode: 0o700 });
     const text = await readFile(join(path, MANIFEST), 'utf8').catch((error: NodeJS.ErrnoException) => {
@@ -66,10 +60,7 @@ export class ExportFolder {
     return this.#files;
   }
 
-  /**
-   * Writes a file atomically: syncs a `.partial` file, renames it and adds it to the manifest.
-   * @param more returns extra manifest fields; called after the content is written
-   */
+  /** Writes atomically through a synced `.partial` file. `more` is called after the content is written. */
   async write(
     name: string,
     content: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>,
@@ -147,7 +138,7 @@ function parseManifest(text: string, path: string): Manifest {
   }
 }
 
-/** Verifies checksums, state roots and the continuity of blocks. @returns the manifest and one line per problem */
+/** Verifies checksums, state roots and the continuity of blocks. */
 export async function verifyFolder(path: string): Promise<{ manifest: Manifest; problems: string[] }> {
   const manifest = await readManifest(path);
   const problems: string[] = [];

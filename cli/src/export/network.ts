@@ -3,7 +3,6 @@ import { blockLines } from './accounts.ts';
 import type { ExportFolder } from './folder.ts';
 import { RpcFailure, type Source } from './source.ts';
 
-/** Calls an optional method. Returns undefined on a JSON-RPC error. */
 async function optionalCall<T>(source: Source, method: string, ...params: unknown[]): Promise<T | undefined> {
   try {
     return await source.one<T>(method, ...params);
@@ -13,10 +12,7 @@ async function optionalCall<T>(source: Source, method: string, ...params: unknow
   }
 }
 
-/**
- * Writes `validators.json`: the validators and pending votes at the head, and every change of the set that the block
- * headers show.
- */
+/** Writes the validators and pending votes at the head, and every change of the set in the headers. */
 export async function exportValidators(source: Source, folder: ExportFolder, head: number): Promise<void> {
   const at = `0x${head.toString(16)}`;
   const current = await optionalCall<string[]>(source, 'istanbul_getValidators', at);
@@ -32,10 +28,6 @@ export async function exportValidators(source: Source, folder: ExportFolder, hea
   await folder.write('validators.json', [`${JSON.stringify(content, null, 2)}\n`]);
 }
 
-/**
- * Writes `permissions.json`: the member directory and, with contract-based permissioning, its organizations, nodes,
- * roles and accounts.
- */
 export async function exportPermissions(source: Source, folder: ExportFolder, members: unknown): Promise<void> {
   const lists = ['orgList', 'nodeList', 'roleList', 'acctList'];
   const found = await Promise.all(lists.map((list) => optionalCall<unknown>(source, `quorumPermission_${list}`)));

@@ -13,7 +13,6 @@ const VERSIONS: Readonly<Record<string, string>> = {
   '/version/api': '["1.0","2.0"]',
 };
 
-/** Byte offset and length of a line in the file. */
 type Span = readonly [position: number, length: number];
 
 /** Serves exported payloads to geth in place of Tessera, on a Unix socket that only the current user can access. */

@@ -9,7 +9,6 @@ import type { PrivateRoot } from './private.ts';
 import { type DumpedAccount, PRIVATE_STATE, PUBLIC_STATE, stateLines } from './state.ts';
 
 interface ReplayOptions {
-  /** Path of the GoQuorum executable. */
   readonly geth: string;
   /** geth's data directory. Blocks that it already contains are not executed again. */
   readonly datadir: string;
@@ -81,7 +80,7 @@ const dumpScript = (block: number) => `
   var accounts = debug.dumpBlock("0x${block.toString(16)}", "private").accounts;
   for (var address in accounts) { accounts[address].address = address; console.log(JSON.stringify(accounts[address])); }`;
 
-/** Runs geth and yields its output lines. @throws Error with the tail of stderr when geth fails */
+/** Yields geth's output lines. Throws with the tail of stderr when geth fails. */
 async function* runGeth(geth: string, args: readonly string[], privateConfig: string): AsyncIterable<string> {
   const child = spawn(geth, args, {
     stdio: ['ignore', 'pipe', 'pipe'],

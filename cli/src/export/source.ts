@@ -7,7 +7,6 @@ export interface Call {
   readonly params: readonly unknown[];
 }
 
-/** A JSON-RPC error response. */
 export class RpcFailure extends Error {
   override name = 'RpcFailure';
   readonly code: number;
@@ -25,7 +24,6 @@ const TRIES = 6;
 
 interface Endpoint {
   readonly url: string;
-  /** The route's HTTPS agent. */
   readonly agent?: Agent;
   readonly token?: string;
 }
@@ -44,7 +42,7 @@ export class Source {
     return result as T;
   }
 
-  /** Returns the results in call order. @throws RpcFailure for the first failed call */
+  /** Returns the results in call order. Throws RpcFailure for the first failed call. */
   async all<T>(calls: readonly Call[]): Promise<T[]> {
     const results: T[] = [];
     for (let start = 0; start < calls.length; start += BATCH) {

@@ -23,7 +23,7 @@ export interface DumpedAccount {
   readonly storage?: Readonly<Record<string, string>>;
 }
 
-/** Yields the lines of a state file. @throws Error after the last line if the accounts do not match the root */
+/** Yields the lines of a state file, then throws if the accounts do not match the root. */
 export async function* stateLines(head: Head, accounts: AsyncIterable<DumpedAccount>): AsyncIterable<string> {
   yield `${JSON.stringify(head)}\n`;
   const leaves = [];
@@ -37,7 +37,7 @@ export async function* stateLines(head: Head, accounts: AsyncIterable<DumpedAcco
     throw new Error(`the state at block ${head.block} has root ${root}, but the exported node had ${head.root}`);
 }
 
-/** Recomputes the root of a state file. @returns the problems found */
+/** Recomputes the root of a state file and returns the problems found. */
 export async function checkState(file: string): Promise<string[]> {
   let head: Head | undefined;
   const leaves = [];

@@ -30,10 +30,7 @@ const EXPANSION = /[$`]|\{\{/;
 
 const TOKEN = /#.*|[\n;&|]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\$\([^)]*\)|\$\{[^}]*\}|\{\{.*?\}\}|`[^`]*`|\\.|[^\s;&|])+/g;
 
-/**
- * Finds the command that starts geth in a shell script, in /proc/PID/cmdline, or in a JSON or YAML list of arguments.
- * @returns undefined when the text contains no flag
- */
+/** Finds geth's flags in a shell script, in /proc/PID/cmdline, or in a JSON or YAML argument list. */
 export function parseCommandLine(text: string): CommandLine | undefined {
   const commands = expand(argumentList(text) ?? shellCommands(text)).filter(
     (words) => !words.some((word) => /^(init|attach|account)$/.test(word)),
@@ -107,7 +104,6 @@ function parseArguments(words: readonly string[]): CommandLine {
   return { flags, partial: partial || flags.has('config') };
 }
 
-/** Whether the flag is given and not switched off. */
 export function isSet(commandLine: CommandLine | undefined, name: string): boolean {
   const value = commandLine?.flags.get(name);
   return value !== undefined && !(BOOLEAN.test(name) && /^(false|f|0)$/i.test(value));
@@ -120,7 +116,6 @@ export function integerFlag(commandLine: CommandLine | undefined, name: string, 
   return /^(\d+|0x[\da-f]+)$/i.test(value) ? BigInt(value) : undefined;
 }
 
-/** Lists the flags whose value is a variable. */
 export function unresolvedFlags({ flags }: CommandLine): string[] {
   return [...flags].filter(([, value]) => EXPANSION.test(value)).map(([name]) => name);
 }

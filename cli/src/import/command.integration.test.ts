@@ -1,4 +1,3 @@
-/** Tests the whole `import plan` command against the stand-in RPC server. */
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -38,7 +37,6 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Writes a file and returns the arguments that pass it as `--option`. */
 function file(option: string, content: string | Uint8Array): string[] {
   writeFileSync(join(folder, option), content);
   return [`--${option}`, join(folder, option)];

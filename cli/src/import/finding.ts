@@ -3,7 +3,6 @@ export interface Finding {
   readonly kind: 'blocker' | 'warning' | 'unseen';
   /** Stable identifier for scripts. */
   readonly code: string;
-  /** The problem and its remedy. */
   readonly message: string;
 }
 

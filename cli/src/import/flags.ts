@@ -47,7 +47,6 @@ const CONSEQUENCES: readonly (readonly [flag: string, kind: typeof blocker, mess
   ],
 ];
 
-/** Returns the flags for `spec.extraArgs` of each moved node. */
 export function extraArgs(commandLine: CommandLine | undefined): string[] {
   return [...(commandLine?.flags ?? [])]
     .filter(([name, value]) => isCopied(name, value))
@@ -56,7 +55,7 @@ export function extraArgs(commandLine: CommandLine | undefined): string[] {
 
 const isCopied = (name: string, value: string): boolean => COPIED.test(name) && /^[\w.,=]{1,200}$/.test(value);
 
-/** @param moves whether the node with this command line is moved */
+/** `moves`: whether the node with this command line moves to the cluster. */
 export function* flagFindings(commandLine: CommandLine | undefined, moves: boolean): Generator<Finding> {
   const remedy = 'Give /proc/PID/cmdline of the running geth as --command-line.';
   if (!commandLine) {

@@ -27,7 +27,6 @@ const PRIVATE_KEY = /("(?:private|secret)_?key"\s*:\s*)"[^"]+"/gi;
 
 const GIVE_FILE = 'Give the file that `geth init` last ran with as --genesis.';
 
-/** @param file the content of `--genesis` */
 export function resolveGenesis(file: Uint8Array | undefined, nodes: readonly Observation[]): Resolved {
   const rebuilt = file ? undefined : rebuild(nodes);
   if (rebuilt && 'missing' in rebuilt)

@@ -10,7 +10,6 @@ import type { ConfigMap, Namespace } from '@quorum-operator/common/kube/manifest
 import type { z } from 'zod';
 import type { MovingNode, PlacedNode, Placement } from './placement.ts';
 
-/** Destination of the import. */
 export interface Target {
   readonly name: string;
   readonly organization: string;
@@ -51,7 +50,6 @@ const apiVersion = `${GROUP}/${VERSION}`;
 
 export const namespaceOf = ({ name, organization }: Target): string => `${name}-${organization}`;
 
-/** @param index position in the moving order */
 export const fileOf = ({ name }: MovingNode, index: number): string =>
   `${String(index + 1).padStart(2, '0')}-${name}.yaml`;
 

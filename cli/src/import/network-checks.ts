@@ -1,4 +1,3 @@
-/** Checks that the running network is supported and healthy enough to stop a validator. */
 import { effectiveConfiguration, type SettingsFrom } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { type ImportedGenesis, validatorsInExtraData } from '@quorum-operator/common/ethereum/import.ts';
@@ -63,7 +62,6 @@ export function idleValidators({ activity }: Observation, genesis: ImportedGenes
   return proposed.flatMap(([address, blocks]) => (blocks === 0 ? address : []));
 }
 
-/** @param nowSeconds Unix time */
 export function* nodeFindings(
   nodes: readonly Observation[],
   settings: SettingsFrom | undefined,

@@ -66,7 +66,6 @@ export type BlockZero = z.output<typeof blockZero>;
 
 /** A node's state as reported over RPC. A field is undefined when its API is disabled. */
 export interface Observation {
-  /** Scheme, host and port of the node's RPC URL. */
   readonly origin: string;
   readonly client?: string | undefined;
   readonly chainId?: number | undefined;
@@ -93,10 +92,7 @@ export const RECENT_BLOCKS = 32;
 /** Proposer turns per validator over which activity is measured. */
 const TURNS = 4;
 
-/**
- * Reads a node. Every method called here is read-only.
- * @throws Error when the node does not serve blocks
- */
+/** Calls only read-only methods. Throws when the node does not serve blocks. */
 export async function observe(endpoint: RpcEndpoint, withAccounts: boolean): Promise<Observation> {
   const { origin } = endpoint.url;
   const optional = async <T>(schema: z.ZodType<T>, method: string, ...params: unknown[]): Promise<T | undefined> => {

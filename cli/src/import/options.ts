@@ -133,7 +133,6 @@ async function peerOptions(values: Values): Promise<PeerOptions> {
   return { endpoints: new Map(endpoints), enodes, host };
 }
 
-/** Splits `ADDRESS[=VALUE]`. */
 function assignment<T>(option: string, entry: string, parse: (value?: string) => T): readonly [string, T] {
   const [, address, value] = /^(0x[\da-f]{40})(?:=(.*))?$/i.exec(entry) ?? [];
   if (!address) throw new Error(`--${option} must start with a node address: 0x and 40 hex digits`);

@@ -1,4 +1,3 @@
-/** Resolves the addresses at which moved nodes can dial the nodes that still run outside the cluster. */
 import { isIP } from 'node:net';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { enodeUrl, identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -22,9 +21,7 @@ export interface Peer {
   readonly port: number;
   /** The node's known IP addresses, as /32 or /128 ranges. */
   readonly cidrs: readonly string[];
-  /** Explanation of an inferred host or port. */
   readonly assumption?: string;
-  /** Reason why the node cannot be dialled. */
   readonly problem?: string;
 }
 
@@ -34,13 +31,11 @@ interface Sighting {
   readonly host: string;
   /** For `inbound`, the ephemeral source port. */
   readonly port: number;
-  /** The remote IP address of the connection. */
   readonly ip?: string;
   /** RPC host of the reporting node. */
   readonly reporter?: string;
 }
 
-/** Whether a host is well-formed and neither loopback nor unspecified. */
 export function isRoutable(host: string | undefined): host is string {
   if (host === undefined || !/^[\da-z.:-]{1,128}$/i.test(host)) return false;
   return !/^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i.test(host);

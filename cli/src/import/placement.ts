@@ -1,4 +1,3 @@
-/** Decides which nodes move and in which order, and checks that the others stay reachable. */
 import { isIP } from 'node:net';
 import { ORGANIZATION_NAME_LENGTH } from '@quorum-operator/common/api/common.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';

@@ -24,7 +24,6 @@ import { resolvePeers } from './peers.ts';
 import { type Membership, type MovingNode, type PlacementOptions, place, placementFindings } from './placement.ts';
 
 export interface PlanOptions extends Target, PlacementOptions {
-  /** The content of the genesis file. */
   readonly genesis?: Uint8Array | undefined;
   /** Command line of the first observed node. */
   readonly commandLine?: CommandLine | undefined;
@@ -46,11 +45,7 @@ export interface Plan {
   readonly restartFirst?: boolean | undefined;
 }
 
-/**
- * Decides whether and how the observed network can move.
- * @param nodes at least one
- * @param nowSeconds Unix time
- */
+/** `nodes` must not be empty. `nowSeconds` is Unix time. */
 export function planImport(nodes: readonly Observation[], options: PlanOptions, nowSeconds: number): Plan {
   const { commandLine } = options;
   const findings = [...unsupported(nodes, commandLine)];

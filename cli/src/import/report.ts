@@ -24,7 +24,6 @@ export interface Report {
     readonly role: 'Validator' | 'Member';
     readonly claimName: string;
     readonly keySecret: string;
-    /** File name in `--out`. */
     readonly manifest: string;
   }[];
   readonly steps: readonly Step[];

@@ -6,7 +6,6 @@ import type { Plan } from './plan.ts';
 
 export interface Step {
   readonly title: string;
-  /** The QuorumNode that the step is about. */
   readonly node?: string;
   /** Manual actions to take before or while running the commands. */
   readonly instructions: readonly string[];
@@ -21,7 +20,6 @@ function curl(origin: string, method: string, ...params: unknown[]): string {
   return `curl -sS -H 'content-type: application/json' -d ${quote(call)} ${quote(origin)}`;
 }
 
-/** @param directory location of the manifests */
 export function stepsOf(target: Target, plan: Plan, directory: string): Step[] {
   const { moving, raiseRecommitAt, restartFirst } = plan;
   // Client-side apply copies each object into an annotation, which is limited to 256 KiB.

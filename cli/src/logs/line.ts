@@ -1,10 +1,8 @@
-/** A container log line. JSON lines of known programs are split into fields. */
 export interface Line {
   /** RFC 3339. The line's own timestamp, or else the container runtime's. */
   readonly time: string;
   readonly level: Level;
   readonly message: string;
-  /** All remaining JSON fields. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
@@ -78,7 +76,6 @@ function levelOf(value: unknown): Level {
   return NAMED_LEVELS[String(value ?? '').toLowerCase()] ?? 'info';
 }
 
-/** Formats a line for a terminal, with control characters escaped. */
 export function renderLine(source: string, { time, level, message, fields }: Line): string {
   const rest = Object.entries(fields).map(([name, value]) => {
     const text = typeof value === 'string' ? value : JSON.stringify(value);

@@ -3,7 +3,6 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 
-/** Selects the containers whose logs are read. */
 export interface Target {
   readonly namespace?: string | undefined;
   /** Name of a QuorumNode, TesseraNode or HsmSigner. Absent selects all. */

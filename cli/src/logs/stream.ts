@@ -9,7 +9,6 @@ export interface StreamOptions {
   /** Lines per container. Absent reads all that the kubelet retains. */
   readonly tail?: number | undefined;
   readonly sinceSeconds?: number | undefined;
-  /** Whether to read the previous container instance. */
   readonly previous: boolean;
 }
 
@@ -22,7 +21,10 @@ export class LogStreams {
     this.#transport = new Transport(accessOf(kubeconfig, context), 8, 'kubectl-quorum');
   }
 
-  /** Yields a container's lines, each prefixed with the runtime's timestamp. @throws KubeApiError */
+  /**
+   * Yields a container's lines, each prefixed with the runtime's timestamp.
+   * @throws KubeApiError
+   */
   async *lines({ namespace, pod, container }: Source, options: StreamOptions): AsyncGenerator<string> {
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log`;
     const query = new URLSearchParams({ container, timestamps: 'true' });

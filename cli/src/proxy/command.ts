@@ -99,7 +99,6 @@ async function credentialOf({ 'password-file': file, 'session-file': session }: 
   return typed === '' ? { kind: 'none' } : { kind: 'password', spellings: [typed] };
 }
 
-/** Publishes the URL until the proxy is stopped. */
 async function announce(url: string, file: string | undefined, stopped: Promise<unknown>): Promise<void> {
   if (file !== undefined) await writeUrl(file, url);
   log('Serving JSON-RPC at this URL, and WebSocket at the same URL with ws://. Keep it secret. Press Ctrl-C to stop.');

@@ -1,4 +1,3 @@
-/** Tests the proxy against a stand-in gateway, and its file and command options. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

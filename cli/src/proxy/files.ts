@@ -1,4 +1,4 @@
-/** Reads and writes the files named by the proxy's options. Errors never include file contents. */
+/** Errors from this module never include file contents. */
 import { lstat, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { newSecret } from './start.ts';
@@ -9,7 +9,6 @@ function fileError(option: string, file: string): (error: NodeJS.ErrnoException)
   };
 }
 
-/** Reads the URL's secret from a file, creating it on the first start. */
 export async function readOrCreateSecret(file: string): Promise<string> {
   const fail = fileError('--secret-file', file);
   await writeFile(file, `${newSecret()}\n`, { flag: 'wx', mode: 0o600 }).catch(
@@ -34,7 +33,7 @@ export async function writeUrl(file: string, url: string): Promise<void> {
   }
 }
 
-/** Removes the URL of this or an earlier run. @throws Error if the file holds anything else, which is kept */
+/** Removes the URL of this or an earlier run. Throws, and keeps the file, if it holds anything else. */
 export async function removeUrl(file: string): Promise<void> {
   const found = await lstat(file).catch(() => undefined);
   if (found === undefined) return;

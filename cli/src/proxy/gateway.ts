@@ -1,4 +1,3 @@
-/** Sends requests and opens WebSockets to a gateway, with TLS and the user's token. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { type Agent, request } from 'node:https';
 import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
@@ -139,7 +138,6 @@ async function replyOf(response: IncomingMessage): Promise<Reply> {
   return { status: response.statusCode!, headers: response.headers, text };
 }
 
-/** Extracts the error from a JSON-RPC response or from REST problem details. */
 export function refusalOf({ status, text }: Reply): ProxyError {
   const problem = (jsonIn(text) ?? {}) as { title?: string; code?: number; reason?: string; action?: string };
   const {

@@ -41,10 +41,7 @@ export function admit({ url = '', headers }: Request, { port, secret, origins }:
   );
 }
 
-/**
- * Normalizes `--allow-origin` to the form that browsers send. @throws Error for a wildcard, `null`, or a URL with a
- * path
- */
+/** Normalizes `--allow-origin` to what browsers send. Throws for a wildcard, `null` or a path. */
 export function originOf(text: string): string {
   const [, origin] = /^([a-z][a-z0-9+.-]*:\/\/[^/*?#@\s]+)\/?$/.exec(text.toLowerCase()) ?? [];
   if (origin === undefined)

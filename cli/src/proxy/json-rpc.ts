@@ -22,7 +22,6 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 
 export interface Call {
   readonly text: string;
-  /** Empty if the call has no method. */
   readonly method: string;
   readonly params: unknown;
 }
@@ -34,7 +33,7 @@ export interface Message {
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Splits a body into calls, which are left for the gateway to validate. @throws ProxyError if the body is not JSON */
+/** Splits a body into calls, which the gateway validates. Throws ProxyError if it is not JSON. */
 export function parseMessage(body: Uint8Array): Message {
   let text: string;
   let value: unknown;
@@ -55,10 +54,7 @@ function callOf(text: string, value: unknown): Call {
   return { text, method: typeof method === 'string' ? method : '', params };
 }
 
-/**
- * Splits a JSON array into the text of its elements, or an object into alternating keys and values. `json` must be
- * valid.
- */
+/** Splits valid JSON into the text of an array's elements, or an object's alternating keys and values. */
 export function splitJson(json: string): string[] {
   const parts: string[] = [];
   let depth = 0;
@@ -112,7 +108,6 @@ export function errorIn(response: string): RpcErrorObject | undefined {
   return typeof error?.message === 'string' ? error : undefined;
 }
 
-/** @returns undefined if the text is not JSON */
 export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);

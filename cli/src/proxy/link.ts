@@ -11,7 +11,6 @@ export interface LinkEvents {
 /** The gateway pings every 30 s. A port-forward can die without closing its connections. */
 const SILENCE_MS = 75_000;
 
-/** One WebSocket to the gateway. */
 export class Link {
   /** The gateway closes the WebSocket when this token expires. */
   readonly token: string;

@@ -1,4 +1,3 @@
-/** The loopback listener: JSON-RPC, WebSocket and REST under the secret path. */
 import { once } from 'node:events';
 import {
   createServer,
@@ -31,7 +30,6 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** @throws Error with the code EADDRINUSE if the port is taken */
 export async function listen(upstream: Upstream, wanted: Access, log: Log): Promise<Listener> {
   const server = createServer({ IncomingMessage: WebSocketOnlyRequest, keepAliveTimeout: 120_000 });
   await once(server.listen(wanted.port, '127.0.0.1'), 'listening');

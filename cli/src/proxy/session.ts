@@ -1,4 +1,3 @@
-/** The session that lets the proxy sign. */
 import { reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { type Gateway, refusalOf } from './gateway.ts';
 import { messageOf, ProxyError, type RpcErrorObject } from './json-rpc.ts';
@@ -51,7 +50,7 @@ export class Session {
     return this.replace(current.secret).catch(() => current.secret);
   }
 
-  /** Returns a secret other than `ended`. Concurrent callers share one new session. @throws ProxyError with a remedy */
+  /** Returns a secret other than `ended`, or throws ProxyError. Concurrent callers share one new session. */
   async replace(ended: string | undefined): Promise<string> {
     const credential = this.#credential;
     if (credential.kind === 'none') {

@@ -40,10 +40,7 @@ const LOGOUT_MS = 10_000;
 
 export const newSecret = (): string => randomBytes(24).toString('hex');
 
-/**
- * Starts a proxy on loopback after the gateway has accepted the token and the password.
- * @throws Error with a remedy
- */
+/** Listens on loopback only after the gateway has accepted the token and the password. */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const { port = 0, secret = newSecret(), origins = [], shapes = 'geth', readOnly = false, log = () => {} } = options;
   const route =

@@ -18,7 +18,6 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 const TOKEN_ENDED = 1008;
 
 interface Subscription {
-  /** The subscription id that was returned to the client. */
   readonly id: unknown;
   readonly params: unknown;
   readonly idAt: Map<Link, unknown>;

@@ -1,4 +1,3 @@
-/** Tokens from a program, which runs without a shell. */
 import { spawn } from 'node:child_process';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { tokenIn } from './token.ts';

@@ -3,7 +3,6 @@ import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { messageOf } from './json-rpc.ts';
 import { expiryOf, type TokenSource, tokenIn } from './token.ts';
 
-/** Reads the JWT from `--token-file`. @throws Error with a remedy */
 export async function readTokenFile(file: string, isToken?: (value: string) => boolean): Promise<string> {
   try {
     const token = tokenIn(decodeTrimmed(await readFile(file)), isToken);

@@ -36,18 +36,12 @@ export function expiryOf(token: string): number {
   return typeof claims?.exp === 'number' ? claims.exp * 1000 : Number.POSITIVE_INFINITY;
 }
 
-/**
- * Returns the renewal time of a token or session, in Unix milliseconds: a minute before expiry, or halfway if it is
- * short-lived.
- */
+/** In Unix milliseconds: a minute before expiry, or halfway for a short-lived token or session. */
 export function renewalTime(expiresAt: number, now: number): number {
   return expiresAt - Math.min(60_000, Math.max(expiresAt - now, 0) / 2);
 }
 
-/**
- * Caches a token until its renewal time. Requests wait for a new token only if the current one has expired or was
- * refused.
- */
+/** Requests wait for a new token only if the current one has expired or was refused. */
 export function cachedTokens(fetchToken: () => Promise<string>, log: Log, now: () => number = Date.now): TokenSource {
   let current: string | undefined;
   let renewAt = 0;

@@ -1,4 +1,3 @@
-/** Options that select the token source. */
 import { readFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ValuesOf } from '../command-line.ts';
@@ -16,7 +15,7 @@ export const tokenOptions = {
   '--oidc-parameter <NAME=VALUE>': ['Additional login parameter, such as audience or resource', []],
 } as const;
 
-/** @param signal stops a login or a command @throws Error unless the options name exactly one source */
+/** `signal` aborts a login or a token command. */
 export async function tokenSourceOf(
   values: ValuesOf<typeof tokenOptions>,
   log: Log,

@@ -1,4 +1,3 @@
-/** TLS to a gateway over any byte stream. */
 import { once } from 'node:events';
 import type { ClientRequest } from 'node:http';
 import { Agent } from 'node:https';
@@ -110,7 +109,7 @@ export async function connectDirectly(
   }
 }
 
-/** @param ca PEM of the organization's CA */
+/** `ca` is the organization's CA in PEM. */
 export function directAgent({ ca, ...address }: Address & { readonly ca: string }): Agent {
   return new GatewayAgent(() => connectDirectly(address, ca));
 }

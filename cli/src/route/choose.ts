@@ -1,11 +1,10 @@
-/** Chooses a gateway, and a relay namespace that its NetworkPolicy admits. No I/O. */
+/** Chooses a gateway, and a relay namespace that its NetworkPolicy admits. */
 
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 
-/** The resources in an organization's namespace. */
 export interface Organization {
   readonly namespace: string;
   readonly signers: readonly HsmSigner[];

@@ -9,6 +9,6 @@ test.each<[RouteValues, string | RegExp]>([
   [{ namespace: 'a', url: 'https://localhost:port' }, '--url https://localhost:port:'],
   [{ url: 'https://localhost' }, /--url .*--ca-file.* -n\b/],
   [{ namespace: 'a', url: 'https://localhost', 'relay-namespace': 'b' }, /--url .*--relay-namespace/],
-])('%j is refused', (values, message) => {
+])('the route options %j are refused', (values, message) => {
   expect(() => checkRouteValues(values)).toThrow(message);
 });

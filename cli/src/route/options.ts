@@ -14,13 +14,10 @@ export const routeOptions = {
 } as const;
 
 export type RouteValues = Partial<ValuesOf<typeof routeOptions>> & {
-  /** Name of an HsmSigner. */
   readonly signer?: string | undefined;
-  /** Name of a QuorumNode. */
   readonly node?: string | undefined;
 };
 
-/** @throws Error when the options name no gateway, or contradict each other */
 export function checkRouteValues(values: RouteValues): void {
   const { url, namespace } = values;
   for (const option of ['namespace', 'relay-namespace', 'signer', 'node'] as const) {

@@ -46,7 +46,7 @@ test.each([
   [container({ waiting: { reason: 'CreateContainerConfigError', message: 'runs as root' } }), 'failed', 'runs as root'],
   [container({ terminated: { exitCode: 128, message: 'no such file' } }), 'failed', 'code 128: no such file'],
   [{ phase: 'Failed', reason: 'Evicted' }, 'failed', 'Evicted'],
-])('status %j is %s', (status, kind, reason) => {
+])('a relay pod with status %j is %s', (status, kind, reason) => {
   const pod = partial<Pod>({ metadata: { namespace: 'x' }, spec: templateOf({}).spec, status });
   expect(relayState(pod)).toEqual({ kind, reason: reason && expect.stringContaining(reason) });
 });

@@ -1,5 +1,3 @@
-/** Builds the relay Job and interprets its pod's status. No I/O. */
-
 import { type PodSettings, RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
 import { GATEWAY, GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
@@ -48,7 +46,6 @@ server.listen(Number(listen), '127.0.0.1', () => console.log(server.address().po
 
 const RESERVED = new RegExp(reservedPattern(RESERVED_LABELS));
 
-/** @param image defaults to the gateway's image */
 export function relayJob(name: string, placement: RelayPlacement, image?: string): Job {
   const { spec: gateway, metadata } = placement.gatewayPod;
   const containers = [...gateway.containers, ...(gateway.initContainers ?? [])];

@@ -21,7 +21,7 @@ export interface RelaySettings {
   readonly timing?: Partial<typeof TIMING> | undefined;
 }
 
-/** Timeouts and intervals, in milliseconds. */
+/** In milliseconds. */
 const TIMING = {
   /** Timeout for the pod to start, including an image pull. */
   start: 120_000,

@@ -200,9 +200,7 @@ test('the commands in the error messages grant all the access that a route needs
   expect(await echo(await open(user))).toBe('hello');
 });
 
-/**
- * Stand-in for cluster DNS: redirects connections for Services to a loopback port. @returns the requested Service names
- */
+/** Stand-in for cluster DNS: redirects Services to a loopback port, and records the requested names. */
 function redirectServices(port: number): string[] {
   const requested: string[] = [];
   const { connect } = Socket.prototype;

@@ -1,4 +1,3 @@
-/** Opens the route by which every command reaches a gateway. See docs/route.md. */
 import { readFile } from 'node:fs/promises';
 import type { Agent } from 'node:https';
 import type { TLSSocket } from 'node:tls';
@@ -52,7 +51,6 @@ export interface RouteSettings {
   readonly timing?: RelaySettings['timing'];
 }
 
-/** A gateway's URL and the function that connects to it. */
 interface Path {
   readonly url: string;
   connect(ca: string): Promise<TLSSocket>;
@@ -76,7 +74,6 @@ export async function openRoute(values: RouteValues, settings: RouteSettings = {
   }
 }
 
-/** Opens a route for the duration of `use`. */
 export async function withRoute<T>(
   values: RouteValues,
   use: (route: Route) => Promise<T>,

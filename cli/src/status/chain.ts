@@ -10,7 +10,7 @@ import { conditionOf } from './conditions.ts';
 /** `unknown` means that the node is unreachable or is not being checked. */
 type Head = 'current' | 'stale' | 'unknown';
 
-/** @param isUpdated whether an operator keeps the status up to date */
+/** `isUpdated`: whether an operator keeps the status up to date. */
 function headOf(node: QuorumNode, isUpdated: boolean): Head {
   const sealing = conditionOf(node, 'Sealing');
   if (!isUpdated || node.spec.suspend === true || sealing === undefined || sealing.status === 'Unknown')

@@ -1,4 +1,3 @@
-/** Classifies a resource's conditions as faults or warnings. */
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -16,7 +15,10 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'KeysNotExportable',
 ]);
 
-/** False is normal for the first three. `Secure` is also False for what Development does not require, so its counts are read instead. */
+/**
+ * False is normal for the first three. `Secure` is also False for controls that Development does not require, so its
+ * counts are read instead.
+ */
 const FALSE_IS_NO_FAULT: ReadonlySet<string> = new Set(['Reconciling', 'Stalled', 'BreakGlass', 'Secure']);
 
 /** Maps a reason to the reasons that it causes on the same resource. */

@@ -1,9 +1,7 @@
 import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 
-/** Write time of the test report. */
 export const WRITTEN = '2026-06-01T12:00:00Z';
 
-/** Builds a passing row with the given overrides. */
 export function scope(change: Partial<ScopeVerdict> = {}): ScopeVerdict {
   return {
     kind: 'QuorumNode',

@@ -1,5 +1,3 @@
-/** Runs `import plan` in tests and reads back what it wrote. */
-
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ConsortiumSpec, consortiumSpec } from '@quorum-operator/common/api/consortium.ts';

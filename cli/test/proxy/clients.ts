@@ -1,4 +1,3 @@
-/** Test clients for the proxy. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -9,7 +8,7 @@ import { WebSocket } from 'ws';
 // biome-ignore lint/suspicious/noExplicitAny: tests inspect responses of every shape
 type Json = any;
 
-/** Builds a JWT with a dummy signature, which the proxy does not verify. @param exp Unix time in seconds */
+/** A JWT with a dummy signature, which the proxy does not verify. `exp` is Unix time in seconds. */
 export const unsignedToken = (exp: number): string =>
   `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`;
 
@@ -29,7 +28,6 @@ export async function sendRequest(
 
 export class TestSocket {
   readonly socket: WebSocket;
-  /** All messages, in order. */
   readonly received: Json[] = [];
   readonly closed: Promise<number>;
   #lastId = 0;
@@ -67,7 +65,6 @@ export class TestSocket {
   }
 }
 
-/** `kubectl quorum proxy` as a process. */
 export class ProxyProcess {
   stdout = '';
   stderr = '';
@@ -92,7 +89,6 @@ export class ProxyProcess {
     });
   }
 
-  /** @returns the exit code */
   stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     this.#child.kill(signal);
     return this.#exited;

@@ -2,7 +2,6 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
 
-/** Builds the pod of a QuorumNode or an HsmSigner, with the operator's labels. */
 export function gatewayPod({ kind, metadata: { name, namespace }, spec }: UntypedObject, ready = true): Pod {
   const isNode = kind === 'QuorumNode';
   const labels = childLabels({

@@ -4,7 +4,6 @@ import { integer, listAtomic, listMap, text } from './common.ts';
 import type { ReportDefinition } from './definition.ts';
 import { customResources } from './kinds.ts';
 
-/** Possible results of a control. */
 export const VERDICTS = ['Pass', 'Fail', 'Attested', 'NotApplicable'] as const;
 export type VerdictName = (typeof VERDICTS)[number];
 
@@ -76,11 +75,8 @@ const report = z.object({
   controls: listMap(z.array(control).max(256), 'id').describe('Every control of the checklist.'),
 });
 
-/** One row of a report: a control's verdict for one object. */
 export type ScopeVerdict = z.output<typeof scope>;
-/** One control of a report with its rows. */
 export type ControlReport = z.output<typeof control>;
-/** The fields of a ChecklistReport, without those that every Kubernetes object has. */
 export type ChecklistReportContent = z.output<typeof report>;
 /** The cluster-scoped checklist of the Consortium with the same name. */
 export type ChecklistReport = ChecklistReportContent & { apiVersion: string; kind: string; metadata: ObjectMeta };

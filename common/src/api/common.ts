@@ -13,9 +13,7 @@ export { quantity };
 
 /** A CEL rule of the CRD and its zod equivalent. A rule that compares with `oldSelf` has no `check`. */
 export interface Rule<T> {
-  /** CEL expression over `self` (and `oldSelf`). */
   readonly rule: string;
-  /** Error message, including how to correct the manifest. */
   readonly message: string;
   /** The same rule in TypeScript, so that manifests are checked without an API server. */
   readonly check?: (self: T) => boolean;
@@ -39,7 +37,7 @@ export function rules<S extends z.ZodType>(schema: S, ...list: Rule<z.output<S>>
   return checked.meta({ 'x-kubernetes-validations': [...known, ...validations] }) as S;
 }
 
-/** Builds a rule that forbids changing a value. `what` names the field, and `instead` is the remedy. */
+/** Forbids changing a value. The arguments name the field and the remedy. */
 export function immutable<T>(what: string, instead: string): Rule<T> {
   return { rule: 'self == oldSelf', message: `${what} cannot be changed: ${instead}`, reason: 'FieldValueForbidden' };
 }
@@ -71,12 +69,10 @@ export function listMap<S extends z.ZodArray>(schema: S, ...keys: string[]): S {
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys }) as S;
 }
 
-/** Marks a list as atomic: it has one field manager and is replaced as a whole. */
 export function listAtomic<S extends z.ZodArray>(schema: S): S {
   return schema.meta({ 'x-kubernetes-list-type': 'atomic' }) as S;
 }
 
-/** Marks a list of scalars as a set. */
 export function listSet<S extends z.ZodArray>(schema: S): S {
   return schema
     .refine((list) => new Set(list).size === list.length, { message: 'must not hold the same value twice' })
@@ -128,7 +124,6 @@ export const knownUrl = `^https://${KNOWN_HOST}(:[0-9]+)?(/.*)?$`;
 /** Address ranges of an external server that is given by host name, which a NetworkPolicy cannot match. */
 export const serverRanges = listSet(z.array(cidr).min(1).max(64)).optional();
 
-/** Labels of a pod selector. */
 export const matchLabels = z.record(z.string(), text(63, 0)).meta({ maxProperties: 16 });
 
 export const httpsUrl = text(512).regex(/^https:\/\/[^\s@/?#]+(:[0-9]{1,5})?(\/[^\s@]*)?$/);
@@ -170,7 +165,6 @@ export function imagePinned<T extends { environment: string }>(
 
 export const localRef = z.strictObject({ name: objectName.describe('Name of the object, in the same namespace.') });
 
-/** Spec fields shared by all namespaced kinds. */
 export const membership = {
   consortiumRef: rules(
     z.strictObject({ name: dnsLabel(CONSORTIUM_NAME_LENGTH).describe('Name of the Consortium.') }),
@@ -192,7 +186,6 @@ export const deletionPolicy = z
     'What happens to keys and volumes when this resource is deleted. Retain (default) keeps them. Delete destroys them permanently.',
   );
 
-/** Schema of a volume. `size` is the default size. */
 export function storage(size: string) {
   return rules(
     z.strictObject({
@@ -340,9 +333,7 @@ export const databaseRanges: Rule<WithPostgres> = {
   reason: 'FieldValueRequired',
 };
 
-/**
- * Whether a NetworkPolicy would have to allow every address to reach a server. @param hostOrUrl host name or https URL
- */
+/** Whether a NetworkPolicy would have to allow every address to reach this host name or https URL. */
 export function isOpenToAll(hostOrUrl: string, cidrs: readonly string[] | undefined): boolean {
   return cidrs === undefined && !new RegExp(hostOrUrl.startsWith('https://') ? knownUrl : knownHost).test(hostOrUrl);
 }
@@ -364,10 +355,8 @@ export const conditionSchema = z.object({
   message: text(32768, 0).describe('Human-readable details, including what to do about a problem.'),
 });
 
-/** A standard Kubernetes condition. Times are RFC 3339. */
 export type Condition = z.output<typeof conditionSchema>;
 
-/** Status fields shared by all kinds. */
 export const statusBase = {
   observedGeneration: integer(-1, Number.MAX_SAFE_INTEGER)
     .optional()
@@ -384,7 +373,6 @@ export const statusBase = {
     ),
 };
 
-/** Status field that lists certificates and their expiry times. */
 export const certificateStatuses = listMap(
   z
     .array(

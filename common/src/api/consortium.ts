@@ -65,7 +65,6 @@ const consensus = z
   .prefault({})
   .describe('Consensus settings. They are part of the genesis.');
 
-/** Default consensus settings of a new network. Times are in seconds. */
 export const consensusDefaults = consensus.parse(undefined);
 
 const decimal = text(78).regex(/^(0|[1-9][0-9]*)$/);
@@ -178,7 +177,6 @@ const validator = rules(
 /** Kept short, because the API server's cost estimate multiplies its length by the maximum number of URLs. */
 const HOST_AND_PORT = String.raw`^\w+://([\w.-]+|\[[\w.:]+])(:\d{1,5})?(/|$)`;
 
-/** URL of a remote Tessera. */
 export const tesseraUrl = rules(
   httpsUrl,
   {
@@ -598,7 +596,6 @@ export const consortiumStatus = z.object({
   summary: text(256).optional().describe('One-line summary of the organizations and nodes.'),
 });
 
-/** A network of organizations: its genesis, consensus, members and their validators. */
 export type ConsortiumSpec = z.output<typeof consortiumSpec>;
 export type ConsortiumStatus = z.output<typeof consortiumStatus>;
 export type Consortium = Resource<'Consortium', ConsortiumSpec, ConsortiumStatus>;

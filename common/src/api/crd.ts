@@ -48,7 +48,6 @@ export interface CustomResourceDefinition {
   };
 }
 
-/** Builds the CRD of a kind. The result is deterministic. */
 export function customResourceDefinition(definition: KindDefinition): CustomResourceDefinition {
   return manifest(definition, {
     name: VERSION,
@@ -80,7 +79,6 @@ export function reportResourceDefinition(definition: ReportDefinition): CustomRe
   });
 }
 
-/** Returns the structural schema of a report's content. */
 export function reportSchema({ resource, content }: ReportDefinition): StructuralSchema {
   return structuralSchema(content, resource.kind);
 }
@@ -133,7 +131,6 @@ function objectSchema(definition: KindDefinition): StructuralSchema {
   };
 }
 
-/** Returns the structural schemas of spec and status, with their descriptions. */
 export function schemas(definition: KindDefinition): { spec: StructuralSchema; status: StructuralSchema } {
   const kind = definition.resource.kind;
   return {

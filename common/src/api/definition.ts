@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import type { ResourceType } from '../kube/types.ts';
 
-/** A column of `kubectl get`. */
 export interface PrinterColumn {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'date' | 'boolean';
@@ -25,10 +24,7 @@ export interface KindDefinition {
   readonly columns: readonly PrinterColumn[];
 }
 
-/**
- * Input for generating the CRD and reference page of a report kind, which has top-level content instead of spec and
- * status.
- */
+/** Like KindDefinition, for a kind that has top-level content instead of spec and status. */
 export interface ReportDefinition {
   readonly resource: ResourceType;
   readonly shortName: string;

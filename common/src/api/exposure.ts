@@ -2,10 +2,7 @@ import { z } from 'zod';
 import { rules, text } from './common.ts';
 import { notReserved, stringMap } from './pod.ts';
 
-/**
- * Schema of `spec.exposure`: how peers outside the cluster reach a port. @param what noun for the exposed workload,
- * used in descriptions
- */
+/** Schema of `spec.exposure`. The second argument names the workload in the field descriptions. */
 export function exposure(port: number, what: string) {
   return rules(
     z.strictObject({

@@ -3,7 +3,6 @@ import { integer, rules, text } from './common.ts';
 
 const gas = text(19).regex(/^[1-9][0-9]{3,18}$/);
 
-/** `spec.networkId` of a Consortium. */
 export const networkId = rules(integer(0, Number.MAX_SAFE_INTEGER), {
   rule: 'self != 1',
   message: 'networkId must not be 1: GoQuorum does not start with the ID of the Ethereum main network',
@@ -12,7 +11,6 @@ export const networkId = rules(integer(0, Number.MAX_SAFE_INTEGER), {
   .optional()
   .describe('Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.');
 
-/** `spec.geth` of a Consortium. */
 export const geth = z
   .strictObject({
     blockPeriodSeconds: integer(1, 3600)

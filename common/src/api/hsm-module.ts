@@ -13,7 +13,6 @@ import {
   text,
 } from './common.ts';
 
-/** An absolute path in an image. */
 const imagePath = text(256).regex(/^(\/[-a-zA-Z0-9._+]+)+$/);
 
 /** Variables that control the process itself rather than the module. */
@@ -33,7 +32,6 @@ const variable = rules(z.strictObject(variableFields), {
   check: (self) => !RESERVED.test(self.name),
 });
 
-/** Default of `config.mountPath`. */
 export const DEFAULT_CONFIG_PATH = '/etc/quorum/hsm-config';
 
 /** Directories of the sidecar image and of the operator's volumes. /var/run and /var/lock are symlinks into /run. */

@@ -24,7 +24,6 @@ export const issuer = rules(
   },
 );
 
-/** Token issuers, keyed by `iss`. */
 export const issuers = listMap(z.array(issuer).max(16), 'issuer')
   .default([])
   .describe("Identity providers whose tokens are accepted: their public keys, and what their users' tokens grant.");

@@ -17,12 +17,8 @@ export const FLUX_PRUNE = 'kustomize.toolkit.fluxcd.io/prune';
 export const NO_PRUNE_MARKS = { [ARGO_SYNC_OPTIONS]: 'Prune=false,Delete=false', [FLUX_PRUNE]: 'disabled' } as const;
 
 export interface MissingMarks {
-  /** Annotations to write. */
   readonly annotations: Readonly<Record<string, string>>;
-  /**
-   * Sync options that are missing from an annotation owned by another tool. The user must add them in that tool's
-   * source.
-   */
+  /** Sync options missing from an annotation that another tool owns. The user must add them at its source. */
   readonly leftToSource: readonly string[];
 }
 

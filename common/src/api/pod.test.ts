@@ -56,6 +56,6 @@ test.each([
   [{ topologySpreadConstraints: [zone, zone] }, 'topologyKey'],
   [{ topologySpreadConstraints: [{ ...zone, minDomains: 2 }] }, 'DoNotSchedule'],
   [{ affinity: {} }, 'affinity'],
-])('%j is refused', (settings, message) => {
+])('the pod settings %j are refused', (settings, message) => {
   expect(problem(settings)).toContain(message);
 });

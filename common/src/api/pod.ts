@@ -181,7 +181,7 @@ export const podSettings = z.strictObject({
 
 export type PodSettings = z.output<typeof podSettings>;
 
-/** Schema of `spec.pod`. @param pods the affected pods, for the field's description */
+/** Schema of `spec.pod`. `pods` names the affected pods in the field's description. */
 export function pod(pods: string): z.ZodOptional<typeof podSettings> {
   return podSettings.optional().describe(`Settings of ${pods}, merged over the Helm value podDefaults.`);
 }

@@ -174,7 +174,6 @@ interface PolicyFields {
   privateTransactions: boolean;
 }
 
-/** A policy with its defaults filled in. */
 export type Policy = z.output<typeof policy>;
 
 export const policies = listMap(z.array(policy).max(32), 'name')
@@ -183,7 +182,6 @@ export const policies = listMap(z.array(policy).max(32), 'name')
     'Signing policies. Every user of the organization may use an account that no policy names. Once a policy names the account or `*`, a request is refused unless a policy allows it.',
   );
 
-/** Status field that shows which policies each gateway enforces. */
 export const policyStatus = z
   .object({
     hash: text(64).describe('SHA-256 of the policies in spec, hex.'),

@@ -3,7 +3,6 @@ import { z } from 'zod';
 const FORM = /^[0-9]+(\.[0-9]+)?(m|k|M|G|T|Ki|Mi|Gi|Ti)?$/;
 const MAX_LENGTH = 24;
 
-/** Hint that the API server shows for a fractional number. */
 export const FRACTION_HINT = 'a fraction must be quoted or have a unit: write "0.5" or 500m';
 
 /**

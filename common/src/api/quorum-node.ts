@@ -60,7 +60,6 @@ const limits = z
   .prefault({})
   .describe('Rate and size limits of the gateway.');
 
-/** Fields for a gateway's allowed clients, CORS origins and limits. */
 export const gatewayAccess = {
   clients: listAtomic(z.array(client).max(64))
     .default([])

@@ -84,7 +84,6 @@ export const vault = rules(
 
 export type VaultKey = z.output<typeof vault>;
 
-/** Returns the vault's URL and the name of the secret that holds the private key. */
 export function vaultLocation({ hashicorp, azure, aws }: VaultKey): { readonly url: string; readonly secret: string } {
   if (hashicorp) return { url: hashicorp.url, secret: `${hashicorp.secretEngine}/${hashicorp.secretName}` };
   const other = azure
@@ -94,7 +93,6 @@ export function vaultLocation({ hashicorp, azure, aws }: VaultKey): { readonly u
   return other;
 }
 
-/** Describes the key's location and login for use in messages. */
 export function vaultAddress(vault: VaultKey): string {
   const { url, secret } = vaultLocation(vault);
   const { hashicorp, azure, aws } = vault;

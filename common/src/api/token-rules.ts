@@ -83,7 +83,6 @@ export const tokenRuleFields = {
 
 export type TokenRules = z.output<z.ZodObject<typeof tokenRuleFields>>;
 
-/** Picks the token rule fields that an issuer sets. */
 export function tokenRulesOf(issuer: TokenRules): TokenRules {
   return Object.fromEntries(
     Object.entries(issuer).filter(([field, value]) => Object.hasOwn(tokenRuleFields, field) && value !== undefined),

@@ -66,14 +66,12 @@ const transition = rules(
   },
 );
 
-/** `spec.transitions` of a Consortium. */
 export const transitions = listMap(z.array(transition).max(32), 'block')
   .optional()
   .describe(
     'Changes to consensus settings, each effective from a future block. A rollout applies them to one node at a time. Condition TransitionReady reports who does not have them yet. A transition cannot be changed or removed after its block.',
   );
 
-/** `status.transitions`. */
 export const transitionRecords = listAtomic(
   z
     .array(
@@ -134,10 +132,7 @@ const kept = [
 const same =
   'has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)';
 
-/**
- * Rule on the whole Consortium that makes passed transitions immutable. Status writes leave the spec unchanged and are
- * never blocked.
- */
+/** Rule on the whole Consortium. Status writes leave the spec unchanged and are never blocked. */
 export const passedTransitionsImmutable = {
   rule: `(${same}) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, ${kept})))`,
   message:

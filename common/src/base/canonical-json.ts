@@ -10,10 +10,7 @@ export function canonicalJson(value: unknown): string {
   return write(value, true);
 }
 
-/**
- * Like `canonicalJson`, but accepts anything that JSON.stringify does. Kubernetes objects and genesis files may contain
- * fractions.
- */
+/** Like `canonicalJson`, but accepts any JSON: Kubernetes objects and genesis files may contain fractions. */
 export function sortedJson(value: unknown): string {
   return write(value, false);
 }

@@ -38,7 +38,6 @@ export const TESSERA_SIDECAR = 'companion';
 /** Released name of the ingress probe's container and subcommand. */
 export const INGRESS_PROBE = 'outsider';
 
-/** Name of the container that runs an HSM vendor's client daemon. */
 export const HSM_DAEMON = 'hsm-daemon';
 
 export const ports = {
@@ -57,9 +56,6 @@ export const ports = {
 /** ClusterRole that the RoleBinding in each organization's namespace refers to. */
 export const ORGANIZATION_CLUSTER_ROLE = 'quorum-operator-organization';
 
-/**
- * Returns the name of an organization's separate Tessera namespace. @param namespace the organization's main namespace
- */
 export function segmentNamespace(namespace: string): string {
   return `${namespace}-tessera`;
 }
@@ -95,7 +91,7 @@ export const objectNames = {
   fingerprintKey: (signer: string) => `${signer}-fingerprint-keys`,
 } as const;
 
-/** Returns the default audience that the JWTs of an organization's users must carry. */
+/** Default audience of the JWTs of an organization's users. */
 export function audience(consortium: string, organization: string): string {
   return `quorum-operator:${consortium}:${organization}`;
 }

@@ -142,7 +142,6 @@ export const backupConfigSchema = z.strictObject({
 });
 export type BackupConfig = z.output<typeof backupConfigSchema>;
 
-/** @throws Error naming each field that is missing or malformed */
 export function readBackupConfig(path: string): BackupConfig {
   const parsed = backupConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;

@@ -1,6 +1,5 @@
 /** Selects a process to collect evidence about: by uid and, if several processes share it, by command line. */
 export interface ProcessSelector {
-  /** Name of the container, as in the pod's spec. */
   readonly container: string;
   /** The container's uid. Each container in the operator's pods has its own. */
   readonly uid: number;
@@ -47,7 +46,6 @@ export interface ProcessEvidence {
   readonly command: readonly string[];
   readonly uid: Ids;
   readonly gid: Ids;
-  /** Supplementary groups. */
   readonly groups: readonly number[];
   readonly capabilities: Capabilities;
   readonly noNewPrivileges?: boolean;
@@ -70,7 +68,6 @@ export interface OtherProcess {
   readonly program: string;
 }
 
-/** Facts about the sidecar's own container. */
 export interface OwnEvidence {
   readonly uid: number;
   readonly gid: number;
@@ -94,7 +91,6 @@ export interface UnixSocketEvidence {
   readonly answers: boolean;
 }
 
-/** The protocol and certificate that a server presented in a TLS handshake. */
 export interface ServerEvidence {
   readonly protocol: string;
   /** Expiry of the certificate, RFC 3339. */
@@ -131,22 +127,18 @@ export interface ListenerEvidence {
   readonly withCertificate?: HandshakeEvidence;
   /** Handshake with TLS 1.1 or older. */
   readonly oldProtocol: HandshakeEvidence;
-  /** Result of a request without TLS. */
   readonly plaintext: 'refused' | 'answered';
 }
 
-/** The gateway's response to a probe call. */
 export interface CallEvidence {
   readonly what: string;
   /** HTTP status, 0 if the connection was closed, or -1 on timeout. */
   readonly status: number;
-  /** JSON-RPC error code, if any. */
   readonly code?: number;
   /** Value of access-control-allow-origin. */
   readonly allowedOrigin?: string;
 }
 
-/** One self-test of the running code. */
 export interface SelfTest {
   readonly ok: boolean;
   /** Human-readable description of the test and its result. Contains no secrets. */
@@ -194,7 +186,6 @@ export interface GatewayEvidence {
   readonly unlistedOrigin: CallEvidence & { readonly origin: string };
   /** geth's own accounts, queried on loopback. Absent while geth is unreachable. */
   readonly accounts?: readonly string[];
-  /** Modules that geth serves on loopback. */
   readonly modules?: readonly string[];
   /** geth's chain configuration from `admin_nodeInfo`. Absent while geth is unreachable, and from an older sidecar. */
   readonly chainConfiguration?: object;
@@ -205,7 +196,6 @@ export interface GatewayEvidence {
   readonly token?: TokenEvidence;
   /** Like `token`, for the service token. Absent if there is none, and from an older sidecar. */
   readonly serviceToken?: TokenEvidence;
-  /** Limits that the running gateway enforces. */
   readonly limits: {
     readonly requestsPerSecond: number;
     readonly burst: number;
@@ -213,7 +203,6 @@ export interface GatewayEvidence {
     readonly maxBodyBytes: number;
     readonly maxBatch: number;
   };
-  /** Web origins that the running gateway allows. */
   readonly origins: readonly string[];
 }
 
@@ -240,13 +229,11 @@ export type DatabaseLoginResult =
 export interface DatabaseEvidence {
   /** RFC 3339. */
   readonly time: string;
-  /** Login without TLS. */
   readonly plaintext: DatabaseLoginResult;
   /** Login with TLS but no client certificate. */
   readonly withoutCertificate: DatabaseLoginResult;
 }
 
-/** Result of a connection attempt from the pod. */
 export interface ReachEvidence {
   readonly address: string;
   readonly port: number;

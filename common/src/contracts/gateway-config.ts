@@ -25,7 +25,6 @@ const hsmOptions = z.strictObject({
   /** Serials of the tokens that this one replaces. */
   earlierSerials: z.array(z.string()).readonly().optional(),
   sessions: z.int().min(1).max(1024).default(4),
-  /** Timeout of one signature. */
   signTimeoutMs: z.int().min(10).max(60_000).default(5_000),
   /** Development only: the packed SoftHSM token, and the memory directory that it is unpacked to. */
   softhsm: z.strictObject({ archiveFile: path, directory: path }).optional(),
@@ -33,7 +32,6 @@ const hsmOptions = z.strictObject({
   environment: z.record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/), z.string()).optional(),
 });
 
-/** The signer's database. */
 export const databaseSchema = z.discriminatedUnion('kind', [
   z
     .strictObject({
@@ -65,7 +63,6 @@ const signer = z.strictObject({
         name: z.string().min(1),
         address,
         keyId: z.string().min(1),
-        /** Whether signing with the key is disabled. */
         retired: z.boolean().optional(),
         /** Whether the key was imported, so that copies may exist outside the HSM. */
         imported: z.boolean().optional(),
@@ -160,7 +157,6 @@ export const gatewayConfigSchema = z.strictObject({
     })
     .nullable()
     .prefault({}),
-  /** Absent if the node has no Tessera. */
   tessera: tessera.optional(),
   /** File that lists the organization's other gateways, which serve requests while this node is down or lagging. */
   doorsFile: path.optional(),
@@ -211,7 +207,6 @@ export const gatewayConfigSchema = z.strictObject({
     .optional(),
 });
 
-/** The configuration with all defaults filled in. */
 export type GatewayConfig = z.infer<typeof gatewayConfigSchema>;
 /** Content of door.json before defaults are applied. */
 export type GatewayConfigInput = z.input<typeof gatewayConfigSchema>;
@@ -219,12 +214,10 @@ export type SignerConfig = NonNullable<GatewayConfig['signer']>;
 export type DatabaseConfig = SignerConfig['database'];
 export type TesseraConfig = NonNullable<GatewayConfig['tessera']>;
 
-/** An unusable configuration. The message names the file, the field and the remedy. */
 export class ConfigError extends Error {
   override name = 'ConfigError';
 }
 
-/** Validates a parsed configuration; `where` names it in errors. */
 export function parseGatewayConfig(input: unknown, where: string): GatewayConfig {
   const result = gatewayConfigSchema.safeParse(input);
   if (result.success) return result.data;
@@ -235,7 +228,7 @@ export function parseGatewayConfig(input: unknown, where: string): GatewayConfig
   );
 }
 
-/** Reads and validates door.json. Values of the file never appear in the error, only field names. */
+/** Errors name fields, but never quote values from the file. */
 export function readGatewayConfig(file: string): GatewayConfig {
   let text: string;
   try {

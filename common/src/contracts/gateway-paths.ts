@@ -1,6 +1,4 @@
-/** The gateway's second JSON-RPC path, which responds in geth's format (ADR 0038). */
-
-/** Serves HTTP POST and WebSocket. A version 0.1.0 gateway returns 404 here. */
+/** Second JSON-RPC path (HTTP POST and WebSocket), in geth's format (ADR 0038). Version 0.1.0 returns 404. */
 export const GETH_PATH = '/geth';
 
 /** Formats a gateway error for GETH_PATH, where `error.data` cannot carry the reason and the action. */

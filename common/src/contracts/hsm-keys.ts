@@ -18,7 +18,6 @@ export function generatedInToken({ local, alwaysSensitive, neverExtractable, ext
   return local && alwaysSensitive && (neverExtractable || extractable);
 }
 
-/** Attributes of a private key, as read from the module. */
 export interface HsmKeyAttributes {
   readonly sensitive: boolean;
   readonly extractable: boolean;

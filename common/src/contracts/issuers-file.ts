@@ -35,7 +35,6 @@ export const issuersFileSchema = z.strictObject({
 
 export type IssuersFileEntry = z.output<typeof issuersFileSchema>['issuers'][number];
 
-/** Identifies one version of the file's text. */
 export const issuersVersion = (text: string): string => hash('sha256', text).slice(0, 16);
 
 /** `GET /issuers` on the ops port. */

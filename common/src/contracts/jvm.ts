@@ -11,9 +11,7 @@ export type FlagState = 'on' | 'off' | 'unsaid';
 export interface JvmFacts {
   readonly runtime: 'java' | 'other' | 'absent';
   readonly pid?: number;
-  /** `-XX:±HeapDumpOnOutOfMemoryError` */
   readonly heapDumpOnOutOfMemory: FlagState;
-  /** `-XX:±CreateCoredumpOnCrash` */
   readonly coreDumpOnCrash: FlagState;
   /** `-XX:±DisableAttachMechanism`: blocks jcmd and jmap, which dump the heap on demand. */
   readonly attachDisabled: FlagState;
@@ -36,7 +34,7 @@ const UNSET_FLAGS = {
   perfData: 'unsaid',
 } as const;
 
-/** @param processes the processes of the Tessera container */
+/** `processes` are those of the Tessera container. */
 export function jvmFacts(processes: readonly ProcessEvidence[]): JvmFacts {
   const java = processes.find(({ command }) => isJava(command));
   const process = java ?? processes[0];
@@ -141,7 +139,7 @@ function optionsOf(command: readonly string[]): string[] {
   return options;
 }
 
-/** Returns a flag's state. The last occurrence wins. */
+/** The last occurrence wins. */
 function flagState(options: readonly string[], flag: string): FlagState {
   const found = options.flatMap((option) => new RegExp(`^-XX:([+-])${flag}$`).exec(option)?.[1] ?? []).at(-1);
   return found === undefined ? 'unsaid' : found === '+' ? 'on' : 'off';

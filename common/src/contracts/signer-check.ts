@@ -41,7 +41,6 @@ const finding = z.object({
   token: z.enum(TOKEN_ROLES).optional(),
   result: z.enum(['pass', 'warn', 'fail', 'skip']),
   message: z.string(),
-  /** Suggested fix. */
   advice: z.string().optional(),
 });
 export type CheckFinding = z.infer<typeof finding>;
@@ -62,7 +61,6 @@ export interface CheckReport {
   readonly signer: string;
   readonly namespace: string;
   readonly finishedAt: string;
-  /** Whether no step failed. */
   readonly passed: boolean;
   readonly findings: readonly CheckFinding[];
 }

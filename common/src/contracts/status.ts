@@ -14,7 +14,6 @@ export interface ReplicationObservation {
   lagBytes?: number;
 }
 
-/** State of the signer in this sidecar. */
 export interface SignerStatus {
   /** Whether the HSM and the database are reachable, so that a user with an open session can sign. */
   ready: boolean;
@@ -32,7 +31,6 @@ export interface SignerStatus {
      * sidecar.
      */
     verified?: boolean;
-    /** Why the test signature failed. */
     problem?: string;
   }[];
   /** Retired accounts, whose keys are still in the token. Absent if there are none, and from an older sidecar. */
@@ -61,13 +59,11 @@ export interface SignerStatus {
 export interface NodeStatus {
   /** Time of the observation, RFC 3339. */
   time: string;
-  /** Whether geth responded. */
   reachable: boolean;
   upstreamError?: string;
   blockNumber?: number;
   /** Time of the last block, in Unix seconds. */
   blockTime?: number;
-  /** Hash of the last block. */
   blockHash?: string;
   /** Whether geth can read the public and private state of its last block. Absent from an older sidecar. */
   headState?: boolean;
@@ -125,14 +121,12 @@ export const CONSENSUS_METHODS = [
 ] as const;
 export type ConsensusMethod = (typeof CONSENSUS_METHODS)[number];
 
-/** State of the policy file, for the gateway's status and metrics. */
 export interface PolicyFileStatus {
   /** Hash of the policies in force. Absent until any are loaded. */
   hash?: string;
   count: number;
   /** Load time, RFC 3339. */
   loadedAt?: string;
-  /** Reason why the current file could not be loaded. */
   error?: string;
 }
 

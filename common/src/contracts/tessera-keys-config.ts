@@ -61,10 +61,8 @@ export const tesseraKeysConfigSchema = z.strictObject({
 });
 
 export type TesseraKeysConfig = z.infer<typeof tesseraKeysConfigSchema>;
-/** Content of config.json before defaults are applied. */
 export type TesseraKeysConfigInput = z.input<typeof tesseraKeysConfigSchema>;
 
-/** @throws Error naming each field that is missing or malformed */
 export function readTesseraKeysConfig(path: string): TesseraKeysConfig {
   const parsed = tesseraKeysConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;

@@ -64,10 +64,8 @@ export const tesseraSidecarConfigSchema = z.strictObject({
 });
 
 export type TesseraSidecarConfig = z.infer<typeof tesseraSidecarConfigSchema>;
-/** Content of companion.json before defaults are applied. */
 export type TesseraSidecarConfigInput = z.input<typeof tesseraSidecarConfigSchema>;
 
-/** @throws Error naming each field that is missing or malformed */
 export function readTesseraSidecarConfig(path: string): TesseraSidecarConfig {
   const parsed = tesseraSidecarConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;

@@ -1,5 +1,3 @@
-/** The status that the Tessera sidecar reports to the operator. */
-
 import type { DnsStatus } from './dns.ts';
 import type { JvmFacts } from './jvm.ts';
 
@@ -11,7 +9,6 @@ export type DatabaseState =
   /** Tessera did not respond, or its response was not recognized. */
   | { readonly state: 'unknown'; readonly message: string };
 
-/** Identifies a certificate. */
 export interface CertificateFacts {
   /** RFC 3339. */
   readonly notAfter: string;
@@ -27,7 +24,6 @@ export interface NamedPeer {
 /** State of a peer Tessera. `reachable` means that it responded over mutual TLS that both sides accepted. */
 export interface PeerStatus extends NamedPeer {
   readonly reachable: boolean;
-  /** Reason why the peer is unreachable. */
   readonly error?: string;
   /** Expiry of the peer's certificate, RFC 3339. */
   readonly certificateExpiresAt?: string;
@@ -43,7 +39,6 @@ export interface TesseraStatus {
   readonly publicKeys?: readonly string[];
   /** Whether Tessera responds, has its keys, has been given its peers, and reaches its database. */
   readonly ready: boolean;
-  /** Expected public keys that Tessera does not serve. */
   readonly missingKeys: readonly string[];
   readonly database: DatabaseState;
   readonly peers: readonly PeerStatus[];

@@ -84,10 +84,8 @@ export const tokenConfigSchema = z.strictObject({
 });
 
 export type TokenConfig = z.infer<typeof tokenConfigSchema>;
-/** Content of config.json before defaults are applied. */
 export type TokenConfigInput = z.input<typeof tokenConfigSchema>;
 
-/** @throws Error naming each field that is missing or malformed */
 export function readTokenConfig(path: string): TokenConfig {
   const parsed = tokenConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (parsed.success) return parsed.data;

@@ -9,7 +9,6 @@ export interface TokenKey extends HsmKey {
   readonly absent?: boolean | undefined;
 }
 
-/** An entry of `spec.token.replacements`. */
 export interface SerialChange {
   readonly from: string;
   readonly to: string;

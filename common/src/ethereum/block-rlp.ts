@@ -19,7 +19,6 @@ export interface RpcTransaction {
   readonly [field: string]: unknown;
 }
 
-/** A block or transaction from the node does not match its hash. */
 export class BlockMismatch extends Error {
   override name = 'BlockMismatch';
 }

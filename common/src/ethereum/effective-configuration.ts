@@ -35,7 +35,6 @@ export interface EffectiveConfiguration {
   readonly consensus: readonly SettingsFrom[];
   /** The settings that flags decide at block 0, because the genesis does not. */
   readonly fromFlags: readonly (keyof TimingFlags)[];
-  /** Whether privacy enhancements are enabled at any block. */
   readonly privacyEnhancements: boolean;
   /** Whether geth exits at startup unless it is connected to Tessera. */
   readonly requiresTessera: boolean;
@@ -81,7 +80,6 @@ export function effectiveConfiguration(written: JsonObject, flags: TimingFlags =
   };
 }
 
-/** Whether a transition selects the algorithm. */
 export function selects({ algorithm }: Transition, name: 'ibft' | 'qbft'): boolean {
   return algorithm?.toLowerCase() === name;
 }

@@ -66,7 +66,7 @@ describe('a genesis file', () => {
     ['a byte order mark', '\uFEFF{"a":1}\n', '{"a":1}\n'],
     ['text after the JSON value', '{"a":1}\nEOF\n', '{"a":1}\n'],
     ['nothing from broken JSON', '{"a":1,}', '{"a":1,}'],
-  ])('loses %s when it is cleaned', (_, given, clean) => {
+  ])('is cleaned by removing %s', (_, given, clean) => {
     expect(cleanGenesis(given)).toBe(clean);
   });
 });

@@ -1,5 +1,3 @@
-/** Decodes genesis.json files as users save them, and stores them in ConfigMaps. */
-
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { memoize } from '../base/memoize.ts';
 import type { ConfigMap } from '../kube/manifests.ts';
@@ -23,10 +21,7 @@ export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encoding).decode(bytes);
 }
 
-/**
- * Decodes a genesis file, which may be compressed with gzip.
- * @throws Error when the file is damaged or exceeds a limit
- */
+/** Accepts gzip. Throws when the file is damaged or exceeds a limit. */
 export function decodeGenesisFile(file: Uint8Array): string {
   const text = decodeText(file[0] === 0x1f && file[1] === 0x8b ? decompress(file) : file);
   const size = Buffer.byteLength(text);

@@ -34,7 +34,6 @@ const timingFields = {
   validatorcontractaddress: nonZero(address),
 };
 
-/** The fields that sections `ibft` and `qbft` share. */
 export const bftFields = { ...timingFields, policy: count, ceil2Nby3Block: integer };
 
 const qbftFields = {

@@ -2,7 +2,6 @@ import { encodeRlp } from 'ethers';
 import { PRIVACY_ENHANCEMENTS } from './effective-configuration.ts';
 import { canonicalJson, type Json, sha256Hex } from './genesis-json.ts';
 
-/** An account that exists in block 0. */
 export interface GenesisAccount {
   /** Wei, decimal string. */
   readonly balance: string;
@@ -38,9 +37,7 @@ export interface GenesisParameters {
   readonly createdAt: string;
 }
 
-/** A genesis with its hashes. */
 export interface Genesis {
-  /** Bytes of genesis.json. */
   readonly json: string;
   /** SHA-256 of `json`, hex. */
   readonly sha256: string;

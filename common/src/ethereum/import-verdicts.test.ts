@@ -133,11 +133,11 @@ describe('the verdict list', () => {
       /^Risky config.qbft.beneficiaryMode: /,
     ],
     ['isQuorum false', { isQuorum: false }, {}, /^Risky config.isQuorum: /],
-  ])('reports only %s', (_, config, header, finding) => {
+  ])('reports exactly one finding for %s', (_, config, header, finding) => {
     expect(findings(read(file(config, header)))).toEqual([expect.stringMatching(finding)]);
   });
 
-  it('requests the block period that a flag used to set, until it is declared', () => {
+  it('asks for the block period that a flag used to set, until it is declared', () => {
     const text = file(istanbul(), ibftHeader);
     expect(findings(read(text)).join()).toMatch(/"invalid timestamp".*spec.geth.blockPeriodSeconds/);
     expect(findings(read(text, { blockPeriodSeconds: 5 })).join()).not.toContain('blockperiodseconds');

@@ -28,7 +28,6 @@ const GAS_LIMIT_SAFE = 100_000_000;
 /** One mistake can repeat in every account of `alloc`. */
 const MAX_NOTES = 20;
 
-/** Explanations of why networks with these consensus algorithms cannot be imported. */
 export const UNSUPPORTED = {
   Raft: 'Raft is not supported: it tolerates no faulty member, the operator manages validators through the QBFT and IBFT API, and GoQuorum cannot convert a Raft chain',
   Clique:

@@ -78,7 +78,7 @@ describe('an imported genesis', () => {
   });
 
   it.each<[string, Patch, string, string]>([
-    ['chain id 1', { config: { chainId: 1 } }, 'config.chainId', 'Fatal'],
+    ['chain ID 1', { config: { chainId: 1 } }, 'config.chainId', 'Fatal'],
     ['no consensus', { config: { qbft: null } }, 'config', 'Fatal'],
     ['two consensus sections', { config: { istanbul: {} } }, 'config', 'Fatal'],
     ['another mixHash', { mixHash: `0x${'00'.repeat(32)}` }, 'mixHash', 'Fatal'],
@@ -87,7 +87,7 @@ describe('an imported genesis', () => {
     ['a block period of 1 s', qbft({ blockperiodseconds: 1 }), 'config.qbft.blockperiodseconds', 'Risky'],
     ['an empty block period', qbft({ emptyblockperiodseconds: 60 }), 'config.qbft.emptyblockperiodseconds', 'Risky'],
     ['milliseconds', qbft({ requesttimeoutseconds: 10000 }), 'config.qbft.requesttimeoutseconds', 'Risky'],
-    ['a time-out of one period', qbft({ requesttimeoutseconds: 2 }), 'config.qbft.requesttimeoutseconds', 'Risky'],
+    ['a timeout of one block period', qbft({ requesttimeoutseconds: 2 }), 'config.qbft.requesttimeoutseconds', 'Risky'],
     ['no cap', qbft({ maxRequestTimeoutSeconds: null }), 'config.qbft.maxRequestTimeoutSeconds', 'Risky'],
     ['a low cap', qbft({ maxRequestTimeoutSeconds: 19 }), 'config.qbft.maxRequestTimeoutSeconds', 'Risky'],
     ['Berlin', { config: { berlinBlock: 0 } }, 'config.berlinBlock', 'Risky'],
@@ -117,7 +117,7 @@ describe('an imported genesis', () => {
     ['a block period of 1 s', qbft({ blockperiodseconds: 1 }), 'blockperiodseconds', 'blockPeriodSeconds: 2'],
     ['an empty period', qbft({ emptyblockperiodseconds: 60 }), 'emptyblockperiodseconds', 'emptyBlockPeriodSeconds: 1'],
     ['milliseconds', qbft({ requesttimeoutseconds: 10000 }), 'requesttimeoutseconds', 'requestTimeoutSeconds: 10'],
-    ['a short time-out', qbft({ requesttimeoutseconds: 2 }), 'requesttimeoutseconds', 'requestTimeoutSeconds: 4'],
+    ['a short timeout', qbft({ requesttimeoutseconds: 2 }), 'requesttimeoutseconds', 'requestTimeoutSeconds: 4'],
   ])(
     'with %s names the transition field that fixes it, and is Safe with that transition',
     (_, patch, setting, field) => {

@@ -28,7 +28,6 @@ export interface ImportedGenesis {
   readonly verdicts: readonly GenesisVerdict[];
 }
 
-/** Result for a text that is not a genesis. */
 export interface InvalidGenesis {
   readonly kind: 'invalid';
   readonly message: string;

@@ -1,6 +1,5 @@
 import type { Json } from './genesis-json.ts';
 
-/** A parsed JSON object. */
 export type JsonObject = { readonly [key: string]: Json | undefined };
 
 /** Looks up a member as Go's JSON decoder does: the exact key first, then a case-insensitive match. */

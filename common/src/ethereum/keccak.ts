@@ -4,7 +4,6 @@ import { createKeccak } from 'hash-wasm';
 // other available libraries.
 const hasher = await createKeccak(256);
 
-/** keccak-256, 32 bytes. */
 export function keccak256(bytes: Uint8Array): Uint8Array {
   return hasher.init().update(bytes).digest('binary');
 }

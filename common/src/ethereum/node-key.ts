@@ -4,7 +4,6 @@ import { getAddress, keccak256 } from 'ethers';
 import { type Memoized, memoize } from '../base/memoize.ts';
 import { ports } from '../base/names.ts';
 
-/** A node's public identity, derived from its key. */
 export interface NodeIdentity {
   /** Uncompressed secp256k1 public key without the leading 04: 128 hex digits, lower case. The user part of an enode URL. */
   readonly publicKey: string;
@@ -85,10 +84,7 @@ export function gethReadsKey(nodekey: string): boolean {
   return /^[0-9a-fA-F]{64}[\r\n]{0,2}$/.test(nodekey);
 }
 
-/**
- * Derives the identity of a public key.
- * @param publicKey 128 hex digits, as in an enode URL
- */
+/** `publicKey` is 128 hex digits, as in an enode URL. */
 export function identityOfPublicKey(publicKey: string): NodeIdentity {
   const lower = publicKey.toLowerCase();
   if (!/^[0-9a-f]{128}$/.test(lower)) throw new Error('a node public key is 128 hexadecimal digits');
@@ -104,7 +100,6 @@ export function enodeUrl(publicKey: string, host: string, port: number = ports.p
   return `enode://${publicKey}@${isIPv6(host) ? `[${host}]` : host}:${port}?discport=0`;
 }
 
-/** Parses an enode URL. Returns undefined if it is malformed. */
 export function parseEnode(url: string): { publicKey: string; host: string; port: number } | undefined {
   const match = /^enode:\/\/([0-9a-fA-F]{128})@(\[[0-9a-fA-F:.]+\]|[^:/?#[\]]+):(\d{1,5})(?:\?[^#]*)?$/.exec(url);
   if (!match) return undefined;

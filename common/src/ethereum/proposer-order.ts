@@ -10,7 +10,6 @@ interface Orders {
   readonly laterRuns: readonly string[];
 }
 
-/** A block's proposer and round. */
 export interface Proposal {
   /** Lowercase address. */
   readonly proposer: string;
@@ -27,9 +26,7 @@ function ordersOf(validators: readonly string[]): Orders {
   return { firstRun, laterRuns };
 }
 
-/**
- * Returns the proposer of a round. The turn starts after the previous block's proposer and advances by one per round.
- */
+/** The turn starts after the previous block's proposer and advances by one per round. */
 function turn(order: readonly string[], before: string, round: number): string | undefined {
   return order[(order.indexOf(before) + 1 + round) % order.length];
 }
@@ -54,7 +51,6 @@ export function isProposerOrderSettled(validators: readonly string[], proposals:
   });
 }
 
-/** Reads the round from a QBFT block's extraData. Returns undefined for other data. */
 export function roundOf(extraData: string | undefined): number | undefined {
   try {
     const [, , , round] = decodeRlp(extraData ?? '') as string[];

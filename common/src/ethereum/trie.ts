@@ -1,13 +1,11 @@
 import { encodeRlp, keccak256, type RlpStructuredData, stripZerosLeft } from 'ethers';
 
-/** An account in the state trie. */
 export interface StateAccount {
   /** Hex with 0x, like all other fields. */
   readonly address: string;
   readonly nonce: string;
   readonly balance: string;
   readonly code: string;
-  /** Values by slot. */
   readonly storage: Readonly<Record<string, string>>;
 }
 
@@ -42,7 +40,6 @@ export function trieRoot(leaves: readonly Leaf[]): string {
   );
 }
 
-/** Returns the root of an `eth_getProof` proof. */
 export const rootOfProof = (proof: readonly string[]): string => keccak256(proof[0]!);
 
 const leaf = (key: string, value: string): Leaf => ({ path: keccak256(key).slice(2), value });

@@ -1,4 +1,3 @@
-/** The assessment of one setting of an imported genesis. */
 export interface GenesisVerdict {
   /** Path in genesis.json, such as `config.qbft.maxRequestTimeoutSeconds`. */
   readonly setting: string;

@@ -52,7 +52,7 @@ export type SealedKey = z.infer<typeof sealedKeySchema>;
 /** The fields that a sealed key is bound to. Decryption fails if any of them changes. */
 export type KeyOwner = Pick<SealedKey, 'organization' | 'tesseraNode' | 'name' | 'publicKey'>;
 
-/** An unusable sealed key. The message contains no key material. */
+/** Messages contain no key material. */
 export class SealedKeyError extends Error {
   override name = 'SealedKeyError';
 }

@@ -1,5 +1,3 @@
-/** Decodes files that hold a password, PIN, key or token, as editors and shells save them. */
-
 /**
  * Decodes a file in UTF-8 or UTF-16, dropping byte order marks and trailing blank lines. Spaces on the last line of
  * text are kept. Invalid bytes become U+FFFD.
@@ -35,10 +33,7 @@ export function isText(secret: string): boolean {
   return !secret.includes('\uFFFD') && !secret.includes('\0');
 }
 
-/**
- * Reads a password or PIN file as earlier CLI versions did: always as UTF-8, keeping a byte order mark and dropping one
- * line break.
- */
+/** Reads as earlier CLI versions did: as UTF-8, keeping a byte order mark and dropping one line break. */
 export function rawSecret(file: Buffer): string {
   return file.toString('utf8').replace(/\r?\n$/, '');
 }

@@ -23,7 +23,7 @@ export const DAY_MS = 86_400_000;
 /** Certificates are backdated by this much to tolerate clock skew between hosts. */
 export const CLOCK_SKEW_MS = 5 * 60_000;
 
-/** A CA. `keyPem` is its private key (PKCS#8). */
+/** `keyPem` is the private key in PKCS#8. */
 export interface Ca {
   readonly certificatePem: string;
   readonly keyPem: string;
@@ -40,7 +40,6 @@ export type CertificateUsage = 'server' | 'client';
 /** The default is `ec` (P-256). RSA is for programs that support no other key type. */
 export type KeyKind = 'ec' | 'rsa';
 
-/** The names and usages of a leaf certificate. */
 export interface CertificateSubject {
   /** At most 64 characters, the limit of X.509. */
   readonly commonName: string;
@@ -51,7 +50,6 @@ export interface CertificateSubject {
   readonly keyKind?: KeyKind | undefined;
 }
 
-/** Object identifiers of the extended key usages. */
 export const USAGE_OID: Readonly<Record<CertificateUsage, string>> = {
   server: '1.3.6.1.5.5.7.3.1',
   client: '1.3.6.1.5.5.7.3.2',
@@ -118,10 +116,7 @@ export async function issueCertificate(
   return { certificatePem: signCertificate(fields, period, key), keyPem };
 }
 
-/**
- * Checks that the certificate is a CA and that the key matches it.
- * @throws Error that names the problem and quotes no key
- */
+/** Throws, without quoting the key, unless the certificate is a CA and the key matches it. */
 export function checkCa(ca: Ca): void {
   cachedCa(ca);
 }

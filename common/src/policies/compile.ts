@@ -1,4 +1,3 @@
-/** Compiles signing policies into the form that gateways evaluate. */
 import type { Policy } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
 import { keccak256 } from '../ethereum/keccak.ts';

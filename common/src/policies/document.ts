@@ -14,7 +14,6 @@ const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(
 /** Names in `spec.keys`, from the same generation as the policies. */
 export type DeclaredAccounts = z.output<typeof accountsSchema>;
 
-/** Renders accounts.json. */
 export function accountsDocument(keys: readonly { name: string; retired?: boolean | undefined }[]): string {
   const names = (retired: boolean) => keys.filter((key) => (key.retired ?? false) === retired).map(({ name }) => name);
   return `${canonicalJson({ active: names(false), retired: names(true) })}\n`;
@@ -36,12 +35,10 @@ export function policiesHash(list: readonly Policy[]): string {
   return hash('sha256', canonicalJson(list), 'hex');
 }
 
-/** Renders policies.json. */
 export function policiesDocument(list: readonly Policy[]): string {
   return `${canonicalJson({ version: 1, policies: list })}\n`;
 }
 
-/** An unusable policy file. The message names the location and the cause. */
 export class PoliciesInvalidError extends Error {
   override name = 'PoliciesInvalidError';
 }

@@ -1,4 +1,3 @@
-/** Wall-clock days and times in a time zone. */
 import { WEEKDAYS } from '../api/policies.ts';
 
 export type Weekday = (typeof WEEKDAYS)[number];
@@ -66,7 +65,6 @@ function read(format: Intl.DateTimeFormat, at: Date): LocalTime {
   };
 }
 
-/** Converts hh:mm to minutes since midnight. */
 export function minutes(text: string): number {
   const [hours, rest] = text.split(':');
   return Number(hours) * 60 + Number(rest);

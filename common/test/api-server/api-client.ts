@@ -106,14 +106,12 @@ export class ApiClient {
   }
 }
 
-/** Path of the collection that a manifest belongs to. */
 export function collectionPath(manifest: Manifest): string {
   const base = manifest.apiVersion.includes('/') ? `/apis/${manifest.apiVersion}` : `/api/${manifest.apiVersion}`;
   const namespace = CLUSTER_SCOPED.has(manifest.kind) ? '' : `/namespaces/${manifest.metadata.namespace}`;
   return `${base}${namespace}/${plural(manifest.kind)}`;
 }
 
-/** Path of a manifest's object. */
 export function objectPath(manifest: Manifest): string {
   return `${collectionPath(manifest)}/${manifest.metadata.name}`;
 }

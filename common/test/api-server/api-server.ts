@@ -29,7 +29,6 @@ export interface ApiServerOptions {
  * objects are not garbage-collected, and tests must create a Pod's ServiceAccount themselves.
  */
 export interface ApiServer {
-  /** e.g. https://127.0.0.1:40123 */
   url: string;
   /** Path of a kubeconfig with one cluster-admin context. */
   kubeconfig: string;

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 
-/** One request in the API server's audit log, at level Metadata. */
 export interface AuditEntry {
   time: string;
   verb: string;
@@ -47,7 +46,7 @@ export function auditPolicy({ reads }: { reads: AuditedReads }): string {
   });
 }
 
-/** Builds the API server flags for an audit log file. Each entry is written before the response is sent. */
+/** Each entry is written before the response is sent. */
 export function auditArguments(policyFile: string, logFile: string): string[] {
   return [`--audit-policy-file=${policyFile}`, `--audit-log-path=${logFile}`, '--audit-log-maxsize=2000'];
 }
@@ -77,7 +76,7 @@ export function parseAuditLog(text: string): AuditEntry[] {
   });
 }
 
-/** Filters the entries to write requests, including failed ones. */
+/** Includes failed writes. */
 export function writes(entries: readonly AuditEntry[]): AuditEntry[] {
   return entries.filter((entry) => WRITE_VERBS.includes(entry.verb));
 }

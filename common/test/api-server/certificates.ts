@@ -9,7 +9,6 @@ import {
   signCertificate,
 } from '../../src/formats/x509-encode.ts';
 
-/** A certificate with its private key, both PEM. */
 export interface Credential {
   certificate: string;
   key: string;

@@ -2,7 +2,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Builds the arguments for a single etcd with disposable data. */
 export function etcdArguments(dataDirectory: string, clientPort: number): string[] {
   const client = `http://127.0.0.1:${clientPort}`;
   const peer = 'http://127.0.0.1:0'; // A single member gets no peer connections.

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { Credential } from './certificates.ts';
 
-/** Renders a kubeconfig with one context. Everything is inline, so the file can be moved. */
+/** Everything is inline, so the file can be moved. */
 export function kubeconfig(options: { name: string; server: string; ca: string; user: Credential }): string {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   return stringify({

@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import type { Credential } from './certificates.ts';
 
 export interface RestOptions {
-  /** e.g. https://127.0.0.1:6443 */
   server: string;
   ca?: string;
   user?: Credential;

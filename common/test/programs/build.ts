@@ -7,7 +7,6 @@ import { withLock } from './lock.ts';
 import { findProgram, run, searchPath } from './process.ts';
 
 const SOURCES = join(import.meta.dirname, '../../../tools/baselines');
-/** Files that define a Go program's dependencies. */
 export const GO_MODULE = ['go.mod', 'go.sum'];
 
 /**
@@ -34,7 +33,6 @@ export async function ensureGoProgram(
   });
 }
 
-/** Returns the executable of the baseline signing loop for benchmarks. */
 export async function ensureBaselineSigner(log: (line: string) => void): Promise<string> {
   const source = join(SOURCES, 'baseline-c');
   return ensureBuilt('baseline-signer', source, ['sign.c'], log, async (target) => {

@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path';
 import { findProgram } from './process.ts';
 import { certManagerCrds, ensurePrograms, type Log, programPath } from './tools.ts';
 
-/** A real cert-manager that runs against a test API server. */
 export interface CertManager {
   /** cert-manager's CRDs as YAML. */
   readonly crds: readonly string[];

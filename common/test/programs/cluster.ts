@@ -14,7 +14,6 @@ export interface ImageFile {
   file: string;
 }
 
-/** A test cluster from any provider. */
 export interface Cluster {
   readonly name: string;
   readonly kind: 'given' | 'kind' | 'local';
@@ -35,7 +34,6 @@ export interface Cluster {
   down(): Promise<void>;
 }
 
-/** DNS settings of a local cluster. */
 export interface ClusterDns {
   readonly domain: string;
   /** Namespace and labels of the CoreDNS pods. */

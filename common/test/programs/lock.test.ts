@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-test('bodies under one lock never overlap, and no lock file remains', async () => {
+test('callbacks under one lock never overlap, and no lock file remains', async () => {
   const file = join(directory, 'a', 'lock');
   let inside = 0;
   let most = 0;
@@ -29,7 +29,7 @@ test('bodies under one lock never overlap, and no lock file remains', async () =
   expect(await readdir(join(directory, 'a'))).toEqual([]);
 });
 
-test('a lock is released when its body throws, and taken over when its holder died', async () => {
+test('a lock is released when its callback throws, and taken over when its holder died', async () => {
   const file = join(directory, 'lock');
   const failing = withLock(
     file,

@@ -20,7 +20,6 @@ export interface RunResult {
   code: number;
 }
 
-/** A command failed or timed out. The message includes the tail of its stderr. */
 export class CommandError extends Error {
   readonly result: RunResult;
 
@@ -33,7 +32,6 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs a program without a shell and collects its output. */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -81,16 +79,13 @@ export interface ProcessIdentity {
   startTime: string;
 }
 
-/** Parses the state and start time from a /proc/pid/stat line. The command name may contain spaces and parentheses. */
+/** The command name in a /proc/pid/stat line may contain spaces and parentheses. */
 export function parseStat(line: string): { state: string; startTime: string } {
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
   return { state: fields[0] ?? '', startTime: fields[19] ?? '' };
 }
 
-/**
- * Identifies the process with this pid. Returns undefined if there is none or it is a zombie. `proc` is the procfs
- * root.
- */
+/** Returns undefined for a missing process or a zombie. `proc` is the procfs root. */
 export function identify(pid: number, proc = '/proc'): ProcessIdentity | undefined {
   try {
     const { state, startTime } = parseStat(readFileSync(join(proc, String(pid), 'stat'), 'utf8'));
@@ -106,7 +101,6 @@ export function identify(pid: number, proc = '/proc'): ProcessIdentity | undefin
   }
 }
 
-/** Whether the identified process is still running. */
 export function isAlive(identity: ProcessIdentity, proc = '/proc'): boolean {
   return identify(identity.pid, proc)?.startTime === identity.startTime;
 }
@@ -118,7 +112,7 @@ export async function killProcess(identity: ProcessIdentity): Promise<void> {
   await until(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });
 }
 
-/** Polls a condition every `everyMs`. After `timeoutMs`, throws with `what` and the last error. */
+/** On timeout, the error includes the condition's last error. */
 export async function until(
   condition: () => boolean | Promise<boolean>,
   options: { timeoutMs: number; everyMs?: number; what: string },
@@ -149,7 +143,6 @@ export function searchPath(environment: NodeJS.ProcessEnv = process.env): string
   return parts.join(delimiter);
 }
 
-/** Finds a program on the search path. */
 export async function findProgram(name: string): Promise<string | undefined> {
   for (const directory of searchPath().split(delimiter)) {
     const path = join(directory, name);

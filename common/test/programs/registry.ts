@@ -25,7 +25,6 @@ export interface TestRegistry {
   readonly env: Readonly<Record<string, string>>;
   /** Command that serves the same storage on the same address, for example in another network namespace. */
   readonly command: readonly [string, ...string[]];
-  /** Stops the process and removes its files. */
   stop(): Promise<void>;
 }
 

@@ -59,7 +59,6 @@ export async function ensureSystemPrograms<P extends SystemProgram>(
   return found as Record<P, string>;
 }
 
-/** Lists the distinct packages that provide the programs. */
 export function packagesOf(programs: readonly SystemProgram[]): string[] {
   return [...new Set(programs.map((program) => PACKAGES[program]))].sort();
 }

@@ -24,7 +24,7 @@ replace (
   expect(stagedModules(goMod)).toEqual(['k8s.io/api', 'k8s.io/cri-api']);
 });
 
-test('lists each package once', () => {
+test('packagesOf lists each Debian package once', () => {
   expect(packagesOf(['nsenter', 'etcd', 'unshare', 'containerd', 'ctr'])).toEqual([
     'containerd',
     'etcd-server',

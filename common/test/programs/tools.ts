@@ -68,13 +68,11 @@ interface Recipe {
   /** Go package of the program, or `.` for a main package from tool-sources.ts. */
   package: string;
   ldflags: string;
-  /** Further flags of `go build`. */
   flags?: readonly string[];
   /** Path of the build module. A path inside another module can import that module's internal packages. */
   path?: string;
   /** Fills an empty build folder with a Go module that can build the package. */
   module: (build: Build) => Promise<void>;
-  /** The same program as a conda-forge package. */
   packaged?: Packaged;
 }
 
@@ -85,7 +83,6 @@ interface Packaged {
   name: string;
   /** Without `v`. */
   version: string;
-  /** The programs to take from the package. */
   programs: readonly string[];
 }
 
@@ -237,7 +234,6 @@ const RECIPES = {
   },
 } satisfies Record<Program, Recipe | PackageOnly>;
 
-/** Returns a program's cache path: `<cache>/bin/<name>-<version>/<program>`. */
 export function programPath(program: Program): string {
   return join(cacheDirectory(), 'bin', RECIPES[program].directory, program);
 }
@@ -379,7 +375,6 @@ async function kubernetesModule(build: Build): Promise<void> {
   }
 }
 
-/** Names of the modules that a go.mod requires as `v0.0.0`. */
 export function stagedModules(goMod: string): string[] {
   const names = [...goMod.matchAll(/^\s+(k8s\.io\/[a-z0-9-]+) v0\.0\.0(\s|$)/gm)].map((match) => match[1]!);
   return [...new Set(names)].sort();
@@ -389,7 +384,7 @@ async function toolModule(build: Build, target: string): Promise<void> {
   await build.go(['get', '-tool', target]);
 }
 
-/** Builds CoreDNS with only the plugins that a cluster needs. The full set would pull in three cloud SDKs. */
+/** The full set of CoreDNS plugins would pull in three cloud SDKs. */
 async function corednsModule(build: Build): Promise<void> {
   await writeFile(join(build.directory, 'main.go'), COREDNS_MAIN);
   const libraries = ['api', 'apimachinery', 'client-go'].map((name) => `-require=k8s.io/${name}@${STAGING}`);
@@ -444,20 +439,18 @@ async function sourceOf({ go }: Pick<Build, 'go'>, module: string): Promise<stri
   return (JSON.parse(await go(['mod', 'download', '-json', module])) as { Dir: string }).Dir;
 }
 
-/** Returns the cached directory of cert-manager's CRDs, for the pinned version. */
 export function certManagerCrds(): Promise<string> {
   const folder = dirname(programPath('cert-manager'));
   return cacheModuleFile(folder, 'crds', `${CERT_MANAGER}@${VERSIONS.certManager}`, join('deploy', 'crds'));
 }
 
-/** Returns the cached CloudNativePG install manifest, for the pinned version. */
 export function cloudNativePgManifest(): Promise<string> {
   const file = join('releases', `cnpg-${VERSIONS.cloudNativePg.slice(1)}.yaml`);
   const folder = dirname(programPath('cloudnative-pg'));
   return cacheModuleFile(folder, 'install.yaml', `${CLOUDNATIVE_PG}@${VERSIONS.cloudNativePg}`, file);
 }
 
-/** Returns the cached manifest that installs Argo CD without its UI and API server, for the pinned version. */
+/** Installs Argo CD without its UI and API server. */
 export function argoCdManifest(): Promise<string> {
   const folder = dirname(programPath('argocd'));
   return cacheModuleFile(
@@ -468,14 +461,12 @@ export function argoCdManifest(): Promise<string> {
   );
 }
 
-/** Returns the cached CRD file of Flux's Kustomization, for the pinned version. */
 export function kustomizationCrd(): Promise<string> {
   const file = join('config', 'crd', 'bases', 'kustomize.toolkit.fluxcd.io_kustomizations.yaml');
   const folder = dirname(programPath('kustomize-controller'));
   return cacheModuleFile(folder, 'crd.yaml', `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`, file);
 }
 
-/** Returns the CRD files of VolumeSnapshots, their contents and their classes. */
 export async function snapshotCrds(): Promise<string[]> {
   const version = VERSIONS.externalSnapshotter;
   const folder = join(cacheDirectory(), 'bin', `external-snapshotter-${version}`);
@@ -483,7 +474,7 @@ export async function snapshotCrds(): Promise<string[]> {
   return (await readdir(crds)).filter((name) => name.startsWith('snapshot.')).map((name) => join(crds, name));
 }
 
-/** Copies a file or directory from a Go module into the cache. @returns its path */
+/** Copies a file or directory from a Go module into the cache, and returns its path. */
 async function cacheModuleFile(folder: string, name: string, module: string, path: string): Promise<string> {
   const kept = join(folder, name);
   if (await exists(kept)) return kept;
@@ -545,7 +536,6 @@ async function findGo(): Promise<string> {
   return go;
 }
 
-/** Whether `go env GOVERSION` (such as `go1.26.8`) is at least 1.24. */
 export function isRecentGo(version: string): boolean {
   const match = /^(?:devel )?go(\d+)\.(\d+)/.exec(version);
   return match !== null && (Number(match[1]) > 1 || Number(match[2]) >= 24);

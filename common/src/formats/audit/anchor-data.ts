@@ -16,7 +16,6 @@ export function anchorData({ number, hash }: Anchor): string {
   return `0x${Buffer.concat([TAG, count, Buffer.from(hash, 'hex')]).toString('hex')}`;
 }
 
-/** @returns undefined if the data is not an anchor */
 export function parseAnchor(data: string): Anchor | undefined {
   const bytes = Buffer.from(data.slice(2), 'hex');
   if (bytes.length !== TAG.length + 40 || !bytes.subarray(0, TAG.length).equals(TAG)) return undefined;

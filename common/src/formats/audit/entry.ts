@@ -1,5 +1,3 @@
-/** The stored form of an audit entry. */
-
 /**
  * The purpose of a signature. It is derived from the request's content, never from a label that the client supplies.
  */

@@ -1,4 +1,3 @@
-/** The format of a report signed by an organization, and its offline verification. */
 import { keccak256, toUtf8Bytes } from 'ethers';
 import { canonicalJson } from '../../base/canonical-json.ts';
 import type { CheckpointKeyName } from './chain.ts';

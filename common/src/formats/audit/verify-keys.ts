@@ -1,7 +1,6 @@
-/** Public key parsing and signature recovery for checkpoints and reports. */
 import { SigningKey } from 'ethers';
 
-/** @returns the point in ethers' notation @throws Error if the key is not a valid point */
+/** Returns the point in ethers' notation. Throws if it is not on the curve. */
 export function parsePublicKey(key: string): string {
   try {
     if (/^0x04[0-9a-fA-F]{128}$/.test(key)) return SigningKey.computePublicKey(key, false);

@@ -1,9 +1,7 @@
-/** Parses and validates the lines of an audit log export. */
 import { canonicalJson } from '../../base/canonical-json.ts';
 import { type Checkpoint, type Head, legacyEntryHash, type SignedCheckpoint, sha256 } from './chain.ts';
 import type { Gap, Purpose } from './entry.ts';
 
-/** A parsed entry line. */
 export interface EntryLine {
   head: Head;
   previous: string;

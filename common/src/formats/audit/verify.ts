@@ -25,7 +25,6 @@ export interface VerifyOptions {
   maxFaults?: number;
 }
 
-/** A verification failure and its location. */
 export interface Fault {
   /** 1-based line of the export. Absent for faults in the options. */
   line?: number;
@@ -85,7 +84,6 @@ export class AuditVerifier {
   readonly #anchors = new Map<number, Set<string>>();
   #anchored = 0;
 
-  /** @throws Error when a public key in the options is invalid */
   constructor(options: VerifyOptions) {
     this.#options = options;
     const keys = typeof options.publicKey === 'string' ? [options.publicKey] : options.publicKey;
@@ -188,7 +186,6 @@ export class AuditVerifier {
     }
   }
 
-  /** Compares a checkpoint's heads with the entries before it. */
   #differences(heads: Head[]): { writer: string; sequence: number; what: string }[] {
     const found: { writer: string; sequence: number; what: string }[] = [];
     const named = new Set(heads.map(({ writer }) => writer));

@@ -106,7 +106,7 @@ describe('an archive', () => {
     });
   });
 
-  it('does not quote a mistyped identity', async () => {
+  it('read with a mistyped identity fails without quoting it', async () => {
     const attempt = read(archive, [identity.slice(0, -1)]);
     await expect(attempt).rejects.toMatchObject({
       name: 'IdentityError',
@@ -115,7 +115,7 @@ describe('an archive', () => {
     await expect(attempt).rejects.not.toThrow(new RegExp(`AGE-SECRET-KEY|${identity.slice(-20, -8)}`, 'i'));
   });
 
-  it('fails to write a file whose length differs from its declared size, and names it', async () => {
+  it("is not written if a file's length differs from its declared size", async () => {
     const wrong = async function* () {
       yield { path: 'short', content: 'Test', size: 9, body: [Buffer.from('eight by')] };
     };
@@ -136,7 +136,7 @@ describe('a tar path outside the root', () => {
 });
 
 describe.skipIf(age === undefined)('interoperability with the age tool and tar', () => {
-  it('age and tar extract our archive', () => {
+  it('age and tar extract an archive from writeArchive', () => {
     const [key, sealed] = [join(folder, 'key'), join(folder, 'backup.tar.gz.age')];
     writeFileSync(key, identity);
     writeFileSync(sealed, archive);

@@ -132,7 +132,6 @@ function parseIndex(text: string): Index {
   }
 }
 
-/** Reads a whole body into memory. */
 export async function bytes(body: TarFile['body']): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for await (const part of body) parts.push(part);

@@ -1,4 +1,3 @@
-/** Archives the chain data of a stopped node, and unpacks it for geth. */
 import { createHash } from 'node:crypto';
 import {
   createReadStream,
@@ -18,7 +17,6 @@ import { BackupError } from './failure.ts';
 import type { Manifest } from './manifest.ts';
 import { restoreTestFiles } from './restore-test-files.ts';
 
-/** File name of the chain data archive, stored next to the main archive. */
 export const CHAIN_FILE = 'chain.tar.gz.age';
 /** Description of the copy, passed from the copy container to the upload container. */
 const DESCRIPTION = 'chain.json';

@@ -8,13 +8,11 @@ import { Decrypter } from 'age-encryption';
 
 const AGE_MAGIC = Buffer.from('age-encryption.org/');
 
-/** An archive's size and hash, as recorded in the manifest. */
 export interface Checksum {
   readonly size: number;
   readonly sha256: string;
 }
 
-/** The archive was modified or truncated after it was written. */
 export class DamagedArchiveError extends Error {
   override name = 'DamagedArchiveError';
 

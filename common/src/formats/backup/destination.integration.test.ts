@@ -279,7 +279,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
           ...(headers.range ? {} : { breakAfter: 700_000 }),
         }),
       ],
-    ])('blames the bucket, not the backup, if the server %s', async (_, fault) => {
+    ])('reports the bucket as unreachable if the server %s', async (_, fault) => {
       const destination = bucket({ ...stored, endpoint: (await proxy(fault)).endpoint });
       const message = expect.stringMatching(/bucket backups.*localhost/);
       expect(await reasonOf(holdsArchive(destination))).toEqual(['DestinationUnreachable', message]);
@@ -326,7 +326,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       'ECONNREFUSED',
     ],
     ['an untrusted CA', async () => ({ ca: undefined }), 'DestinationUnreachable', 'certificate'],
-  ])('explains %s', async (_, change, reason, message) => {
+  ])('reports the reason and cause of %s', async (_, change, reason, message) => {
     const destination = bucket(await change());
     const expected = [reason, expect.stringContaining(message)];
     expect(await reasonOf(destination.getText('b/x'))).toEqual(expected);

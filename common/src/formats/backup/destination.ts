@@ -6,9 +6,8 @@ import { MANIFEST_FILE, type Manifest, manifestSchema, newestFirst, type Stored,
 
 /** File storage below one QuorumBackup's folder. Paths use `/`. Methods throw BackupError. */
 export interface Destination {
-  /** Description of the destination, for messages. */
   readonly where: string;
-  /** @param file local file to upload */
+  /** `file` is a local path. */
   putFile(path: string, file: string, size: number, sha256: string): Promise<void>;
   putText(path: string, text: string): Promise<void>;
   /** Returns undefined if the file does not exist. */
@@ -16,7 +15,6 @@ export interface Destination {
   read(path: string): Promise<AsyncIterable<Uint8Array>>;
   /** Returns the size in bytes, or undefined if the file does not exist. */
   size(path: string): Promise<number | undefined>;
-  /** Lists the names of the backup folders. */
   folders(): Promise<string[]>;
   removeFolder(name: string, files: readonly string[]): Promise<void>;
 }
@@ -96,16 +94,13 @@ export async function survey(destination: Destination): Promise<Survey> {
   return { stored: newestFirst(stored, new Date()), incomplete, damaged };
 }
 
-/** @param restored whether the backup's archive passed a restore test */
+/** `restored`: whether the backup's archive passed a restore test. */
 export function storedOf({ name, time, restoreTest, snapshot, network }: Manifest, restored: boolean): Stored {
   const verified = restored && snapshot?.unopened === undefined;
   return { name, time, restored, verified, restoreTest, snapshot: snapshot?.name, network };
 }
 
-/**
- * Returns the destination, or a view with only the known backups if the credentials may not list it.
- * @returns the view, and `denied` if listing was refused
- */
+/** If the credentials may not list the destination, returns `denied` and a view of the known backups. */
 export async function listable(
   destination: Destination,
   known: readonly string[],

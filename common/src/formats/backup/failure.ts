@@ -1,4 +1,3 @@
-/** Reason for a failed backup, as shown in the QuorumBackup's condition. */
 export type FailureReason =
   | 'DestinationUnreachable'
   | 'DestinationRefused'
@@ -27,7 +26,6 @@ export class AccessDeniedError extends BackupError {
   }
 }
 
-/** `catch` handler that returns undefined if access was denied, and rethrows any other error. */
 export function ignoreDenied(error: unknown): undefined {
   if (!(error instanceof AccessDeniedError)) throw error;
 }

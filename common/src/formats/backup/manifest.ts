@@ -44,7 +44,6 @@ export const manifestSchema = z.object({
 });
 export type Manifest = z.output<typeof manifestSchema>;
 
-/** A complete backup at a destination. */
 export interface Stored {
   readonly name: string;
   readonly time: string;
@@ -52,9 +51,7 @@ export interface Stored {
   readonly restored: boolean;
   /** Whether the archive passed, and all other contents were tested too. */
   readonly verified: boolean;
-  /** See `manifestSchema`. */
   readonly restoreTest?: boolean | undefined;
-  /** Name of the backup's VolumeSnapshot. */
   readonly snapshot?: string | undefined;
   /** SHA-256 of the network's genesis.json, hex. */
   readonly network?: string | undefined;

@@ -1,7 +1,5 @@
-/** Converts AWS SDK errors to BackupErrors. */
 import { AccessDeniedError, BackupError } from './failure.ts';
 
-/** An error response of S3 or STS. */
 export interface Refusal {
   readonly status: number;
   /** S3 error code, or `HTTP <status>` if the response has no error document, as for a HEAD request. */

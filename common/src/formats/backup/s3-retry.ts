@@ -1,4 +1,3 @@
-/** Retry policy for requests to S3 and STS. */
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 
 export const MAX_ATTEMPTS = 6;
@@ -7,7 +6,7 @@ export const RETRY_DELAY_MS = 250;
 /** Multiplies the delay when the server is throttling. */
 const BUSY_FACTOR = 4;
 
-/** Exponential backoff with jitter. @param retries number of earlier retries @returns milliseconds */
+/** Exponential backoff with jitter, in milliseconds. `retries` counts the earlier retries. */
 export function backoff(firstDelayMs: number, retries: number): number {
   return firstDelayMs * 2 ** retries * (0.5 + Math.random() / 2);
 }

@@ -1,4 +1,3 @@
-/** A bucket of Amazon S3 or a compatible server, over TLS only. */
 import { createHash } from 'node:crypto';
 import { open, readFile } from 'node:fs/promises';
 import { posix } from 'node:path';
@@ -161,7 +160,6 @@ function checksummed(body: Buffer): { Body: Buffer; ContentMD5: string } {
   return { Body: body, ContentMD5: createHash('md5').update(body).digest('base64') };
 }
 
-/** `catch` handler that returns undefined if the object does not exist. */
 function ignoreMissing(error: unknown): undefined {
   const refusal = refusalOf(error);
   if (refusal?.status !== 404 || refusal.code === 'NoSuchBucket') throw error;

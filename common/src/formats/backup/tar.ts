@@ -1,4 +1,3 @@
-/** The tar layer of a backup: regular files only. */
 import { readEntries, type TarEntry, writeEntries } from '../tar-entries.ts';
 
 /** Largest size that a ustar header holds. */

@@ -4,12 +4,11 @@ import { dirname, join } from 'node:path';
 import type { Destination } from './destination.ts';
 import { BackupError } from './failure.ts';
 
-/** A backup destination in a directory of a mounted volume. */
 export class VolumeDestination implements Destination {
   readonly where: string;
   readonly #folder: string;
 
-  /** @param where description for messages, such as "claim backups" */
+  /** `where` describes the volume in messages, such as "claim backups". */
   constructor(folder: string, where: string) {
     this.#folder = folder;
     this.where = where;

@@ -39,7 +39,6 @@ export function logCheckpointDigest(checkpoint: LogCheckpoint): string {
   return keccak256(toUtf8Bytes(DOMAIN + canonicalJson(checkpoint)));
 }
 
-/** sha256 of a line, 64 hex digits. */
 export function lineHash(line: string): string {
   return hash('sha256', line, 'hex');
 }
@@ -64,7 +63,6 @@ export class ChainedLog {
     this.#secret = secret;
   }
 
-  /** Number of lines that contained the secret. */
   get leaks(): number {
     return this.#leaks;
   }

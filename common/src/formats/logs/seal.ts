@@ -159,7 +159,6 @@ function sealedOffsets(
   return ends;
 }
 
-/** Whether a file still contains the segment at its sealed offset. */
 function containsSegment(file: string, { offset, bytes, sha256 }: Segment): boolean {
   return (
     createHash('sha256')
@@ -181,7 +180,6 @@ function wholeLines(file: string, offset: number): Buffer {
   return bytes.subarray(0, bytes.lastIndexOf(10) + 1);
 }
 
-/** Reads up to `bytes` bytes. */
 function readAt(file: string, offset: number, bytes: number): Buffer {
   const descriptor = openSync(file, 'r');
   try {

@@ -11,7 +11,6 @@ import { GENESIS } from './chain.ts';
 import { MANIFEST, readManifest, type SealedSegment, segmentDigest, segmentHash } from './seal.ts';
 import { type LogReport, LogVerifier, type LogVerifyOptions } from './verify.ts';
 
-/** Segment counts of an export directory. */
 export interface SealReport {
   segments: number;
   /** Number of oldest segments that retention has removed. */

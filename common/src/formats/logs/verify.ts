@@ -66,10 +66,7 @@ export class LogVerifier {
     this.#options = { ...options, publicKeys: options.publicKeys.map((key) => key.toLowerCase()) };
   }
 
-  /**
-   * @param text a raw line, a collector record with the line in `message` or `log`, or an OTLP JSON request with many
-   * lines
-   */
+  /** `text` is a raw line, a collector record (`message` or `log`), or an OTLP JSON request with many lines. */
   line(file: string, number: number, text: string): void {
     for (const each of text.startsWith('{"resourceLogs":') ? bodies(text) : [text]) this.#line(file, number, each);
   }
