@@ -1,4 +1,4 @@
-/** Entry point of the signer-sidecar image. Each subcommand imports only what it needs. */
+/** Each subcommand imports only what it needs. */
 
 import { parseArgs } from 'node:util';
 import { GATEWAY, INGRESS_PROBE, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';

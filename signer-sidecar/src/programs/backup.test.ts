@@ -49,7 +49,7 @@ const NOTHING = { nodeKeys: [], tesseraKeys: [], genesis: [], tokens: [] };
 /** No key has this address, so a restore test that expects it fails. */
 const UNKNOWN = { ...NOTHING, nodeKeys: [{ secret: 'member-nodekey', address: `0x${'0'.repeat(40)}` }] };
 
-/** Runs the given container steps of a backup dated `day` January 2026. @returns the termination message */
+/** Runs the steps of a backup dated `day` January 2026, and returns the termination message. */
 async function backup(
   day: number,
   changes: Partial<BackupConfig> = {},
@@ -74,21 +74,21 @@ async function backup(
 }
 
 describe('failed backups', () => {
-  it('leave no archive when a verified backup exists', async () => {
+  it('failed backups leave no archive when a verified backup exists', async () => {
     expect(await backup(1)).toMatchObject({ ok: true, backup: { verified: true } });
     for (const day of [2, 3])
       expect(await backup(day, { expected: UNKNOWN })).toMatchObject({ reason: 'RestoreFailed' });
     expect(place()).toEqual(['nightly-20260101030000']);
   });
 
-  it('keep only the newest archive, until a backup is verified', async () => {
+  it('failed backups keep only the newest archive, until a backup is verified', async () => {
     for (const day of [1, 2, 3]) await backup(day, { expected: UNKNOWN });
     expect(place()).toEqual(['nightly-20260103030000']);
     await backup(4);
     expect(place()).toEqual(['nightly-20260104030000']);
   });
 
-  it('are cleaned up by the next backup after being killed, without touching other files', async () => {
+  it('the next backup cleans up after a killed one, without touching other files', async () => {
     await backup(1);
     await backup(2, {}, ['write']);
     for (const name of ['nightly-20260103030000', 'nightly-other', 'weekly-20260103030000'])
@@ -112,7 +112,7 @@ describe('a snapshot that the restore test could not open', () => {
     snapshot: { name, node: 'member', shown: 'ChainData (not opened)', unopened },
   });
 
-  it('leaves the backup unverified, but retains it like a restore-tested one', async () => {
+  it('an unopened snapshot leaves the backup unverified, but it is retained like a restore-tested one', async () => {
     await backup(1);
     for (const day of [2, 3, 4]) {
       const message = await backup(day, snapshot(`s${day}`));

@@ -11,10 +11,12 @@ import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
 import { steps } from '../domain/backup/steps.ts';
 
-/** Kubernetes reads a container's termination message from this file. */
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** `backup-<step> --config F`. @throws Error after writing the reason to the termination message */
+/**
+ * `backup-<step> --config F`.
+ * @throws Error after writing the reason to the termination message
+ */
 export async function runBackup(step: BackupStep, configFile: string, terminationLog = TERMINATION_LOG): Promise<void> {
   const log = createLogger('info', `backup-${step}`);
   try {

@@ -1,4 +1,4 @@
-/** Starts a signing gateway's HSM processes, one per token, and exports their state as metrics. */
+/** A signing gateway runs one HSM process per token. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -57,7 +57,7 @@ export async function startTokens(
   return { hsm, service };
 }
 
-/** Starts the second HSM process, for the service token, which needs no user session. */
+/** The service token needs no user session. */
 async function startService(
   { hsm: options, keyId }: NonNullable<SignerConfig['service']>,
   metrics: Metrics,
@@ -77,7 +77,6 @@ async function startService(
   return { hsm, key: serviceCheckpointKey(hsm, keyId) };
 }
 
-/** Drops undefined fields, as the HSM client's options require. */
 function defined(options: SignerConfig['hsm']): HsmOptions {
   return Object.fromEntries(
     Object.entries(options).filter(([, value]) => value !== undefined),

@@ -1,4 +1,4 @@
-/** Builds a gateway's two TLS listeners: one for users, and one for the operator and monitoring. */
+/** A gateway has two TLS listeners: one for users, and one for the operator and monitoring. */
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
@@ -25,7 +25,6 @@ export interface ListenerParts {
   /** Returns the current TLS files, which change on reload. */
   tls: () => TlsFiles;
   forwarding: Forwarding;
-  /** Undefined if the gateway has no signer. */
   signing: Signing | undefined;
   issuers: FollowedIssuers;
   metrics: Metrics;

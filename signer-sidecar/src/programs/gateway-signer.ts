@@ -1,4 +1,3 @@
-/** Wires up the signing side of a gateway: database, tokens, policies, users, audit log and REST routes. */
 import { hostname, tmpdir } from 'node:os';
 import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -43,7 +42,6 @@ export interface SignerOverrides extends HsmOverrides {
   checkpoints?: CheckpointOptions;
   /** The process's hash-chained log. Its head is signed if the gateway has a signer. */
   chained?: ChainedLog;
-  /** Interval of the database replication check. */
   replicationMs?: number;
 }
 
@@ -61,7 +59,6 @@ export interface Signing {
   stop(): Promise<void>;
 }
 
-/** The dependencies that a signer's components share. */
 interface SignerParts extends Tokens {
   config: GatewayConfig;
   signerConfig: SignerConfig;
@@ -177,7 +174,6 @@ function startCredentials(
   return openCredentials({ node, signer: signerConfig, store, hsm: account, audit: context.audit, metrics, log });
 }
 
-/** Starts the continuous verification of the audit log, and the sealing of the process's log. */
 function startAuditing(
   { store, hsm, service, metrics, log, overrides: { chained } }: SignerParts,
   { context: { accounts, audit } }: Signer,
@@ -254,7 +250,7 @@ function followPolicies(
   return { file, engine: new PolicyEngine(() => file.snapshot()) };
 }
 
-/** Adds the policy status. A signer without loaded policies signs nothing, so it is not ready. */
+/** A signer without loaded policies signs nothing, so it is not ready. */
 function withPolicies(status: SignerStatus, file: PolicyFile | undefined): SignerStatus {
   if (file === undefined) return status;
   const policies = file.status();

@@ -1,4 +1,4 @@
-/** The `door` subcommand: wires up the gateway, starts it without waiting for its dependencies, and shuts it down. */
+/** The `door` subcommand. */
 
 import { hostname } from 'node:os';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
@@ -57,9 +57,7 @@ export interface RunningGateway {
   stop(): Promise<void>;
 }
 
-/**
- * @throws Error if a TLS file cannot be read or a port is taken; all other dependencies are awaited in the background
- */
+/** @throws Error if a TLS file is unreadable or a port is taken; other dependencies are awaited in the background */
 export async function startGateway(
   config: GatewayConfig,
   log: Logger,

@@ -9,7 +9,7 @@ import { enableEarlyCollection } from '../base/garbage.ts';
  */
 const FLAGS = ['--no-allocation-site-pretenuring', '--heap-growing-percent=100'];
 
-/** Configures garbage collection. Call it at startup, before significant allocation. */
+/** Call it at startup, before significant allocation. */
 export function tuneHeap(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
   enableEarlyCollection();

@@ -22,7 +22,6 @@ const config = (database: object, file = dump) => {
   return path;
 };
 
-/** Opens the database as a gateway would, and dumps it. */
 async function dumpOf(database: DatabaseConfig): Promise<string> {
   const store = openStore(database, log);
   await store.whenReady();

@@ -19,8 +19,7 @@ const schema = z.strictObject({
 });
 
 /**
- * Loads the dump in one transaction.
- * @returns row counts by table
+ * Loads the dump in one transaction and returns the row counts by table.
  * @throws Error if the dump is incomplete or the database is not empty
  */
 export async function runLoadDatabase(configFile: string): Promise<Record<string, number>> {

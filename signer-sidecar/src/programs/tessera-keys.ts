@@ -1,13 +1,14 @@
-/** `tessera-keys`: the init container that provides Tessera with its keys, in memory. */
 import { writeFileSync } from 'node:fs';
 import { readTesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { createLogger } from '../base/log.ts';
 import { provideKeys } from '../domain/unsealing/provide-keys.ts';
 
-/** Kubernetes reads a container's termination message from this file. */
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** `tessera-keys --config F`. @throws KeysError after writing it to the termination message for the operator */
+/**
+ * `tessera-keys --config F`: the init container that provides Tessera with its keys, in memory.
+ * @throws KeysError after writing it to the termination message for the operator
+ */
 export async function runTesseraKeys(configFile: string): Promise<void> {
   const log = createLogger('info', 'tessera-keys');
   try {

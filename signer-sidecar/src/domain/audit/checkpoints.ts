@@ -1,7 +1,4 @@
-/**
- * Creates audit checkpoints, after a number of entries or seconds. The gateway that gets the lock signs the heads of
- * all chains in the HSM, stores the checkpoint and logs it.
- */
+/** The gateway that gets the lock signs the heads of all chains in the HSM, then stores and logs the checkpoint. */
 
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import {
@@ -33,13 +30,11 @@ export interface CheckpointOptions {
   firstEntries?: number;
   /** Age of the last checkpoint, in seconds, at which any new entry makes the next one due. */
   everySeconds: number;
-  /** Polling interval, in milliseconds. */
   pollMs: number;
 }
 
 export const defaultCheckpoints: CheckpointOptions = { everyEntries: 1_000, everySeconds: 60, pollMs: 5_000 };
 
-/** The key that signs checkpoints. */
 export interface CheckpointKey {
   /** Returns undefined until the gateway has logged in to the HSM. */
   name(): CheckpointKeyName | undefined;
@@ -103,7 +98,6 @@ export class Checkpointer {
     this.#parts = parts;
   }
 
-  /** Polls immediately, then every `pollMs` until `stop()`. */
   start(): void {
     const tick = () => {
       this.#running = this.#pollAndLogFailure().finally(() => {
@@ -132,7 +126,6 @@ export class Checkpointer {
     }
   }
 
-  /** Creates a checkpoint if one is due. */
   async poll(): Promise<PollResult> {
     const { store, log, onLast } = this.#parts;
     const state = await readState(store);

@@ -1,5 +1,3 @@
-/** Tests the audit log against a database: entries before signatures, hash chains and HSM-signed checkpoints. */
-
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -433,7 +431,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     "UPDATE audit_heads SET writer = 'x', sequence = sequence + 1",
     'DELETE FROM audit_heads',
     'TRUNCATE audit_heads',
-  ])('%s is refused by the database', async (sql) => {
+  ])('refuses the statement %s', async (sql) => {
     const before = await lines(store);
     await expect(store.query(sql)).rejects.toThrow('is refused');
     const asReplica = store.transaction(async (queries) => {

@@ -1,4 +1,4 @@
-/** Builders of audit entries. An entry holds names, counts and hashes, never a secret, message or call data. */
+/** An audit entry holds names, counts and hashes, never a secret, message or call data. */
 
 import type {
   AuditActor,
@@ -10,20 +10,17 @@ import type {
 } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Intent, TransactionBody } from '../../base/intent.ts';
 
-/** The caller, method and authorization verdict of a request. */
 export interface Origin {
   who: AuditActor;
   method: string;
   verdict: Verdict;
 }
 
-/** Returns `origin` with further rules that allowed the request. */
 export function withRules(origin: Origin, rules: readonly string[]): Origin {
   if (rules.length === 0) return origin;
   return { ...origin, verdict: { ...origin.verdict, rules: [...origin.verdict.rules, ...rules] } };
 }
 
-/** Builds an entry stamped with the current time. */
 export function auditEntry(
   origin: Origin,
   account: { address: string; keyId: string },
@@ -42,10 +39,8 @@ export function auditEntry(
   };
 }
 
-/** Placeholder digest for entries that sign nothing. */
 const NO_DIGEST = new Uint8Array(32);
 
-/** Builds the entry for a refused request. Its digest is all zeros, because nothing was signed. */
 export function refusalEntry(
   who: AuditActor,
   account: { address: string; keyId: string },
@@ -56,7 +51,6 @@ export function refusalEntry(
   return auditEntry(origin, account, NO_DIGEST, refusedPurpose(intent));
 }
 
-/** Builds the entry that records lost entries. It has no account or key. */
 export function gapEntry(node: string, gap: Gap): AuditEntry {
   const origin = ownOrigin(node, 'gap', 'the database lost committed entries');
   return auditEntry(origin, { address: '', keyId: '' }, NO_DIGEST, { kind: 'gap', ...gap });
@@ -110,7 +104,7 @@ export function wrongAccountEntry(
   return auditEntry(origin, account, NO_DIGEST, { kind: 'refused', what: kindOf[method] ?? 'transaction' });
 }
 
-/** Builds the origin of an action that the signer starts itself. `rule` gives the reason. */
+/** Origin of an action that the signer starts itself. `rule` gives the reason. */
 export function ownOrigin(
   node: string,
   method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'self-test',

@@ -19,7 +19,6 @@ export interface ExportOptions {
   rowsAtOnce?: number;
 }
 
-/** Thrown when `after` names a checkpoint that is not in the database. */
 export class UnknownCheckpointError extends Error {
   override name = 'UnknownCheckpointError';
 }

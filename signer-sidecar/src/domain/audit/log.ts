@@ -1,7 +1,6 @@
 /**
- * Appends to one gateway's audit chains. Separate chains keep concurrent work from waiting on one head row:
- * `<node>/<account>` during nonce allocation, `<node>` for standalone signatures, and `<node>/checkpoints`. Chains
- * continue across restarts.
+ * One gateway's audit chains, which continue across restarts. Separate chains avoid waiting on one head row:
+ * `<node>/<account>` in nonce allocation, `<node>` for standalone signatures, and `<node>/checkpoints`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
@@ -13,9 +12,7 @@ import { gapEntry } from './entry.ts';
 
 const MAX_GROUP = 256;
 const MAX_TRIES = 5;
-/**
- * Shared chains per lane. Exceeds the number of live replicas, because a replaced replica's chain idles for an hour.
- */
+/** Chains per lane. Exceeds the number of live replicas, because a replaced replica's chain idles for an hour. */
 const SHARED_CHAINS = 8;
 /**
  * Batching delay under load, in milliseconds. One statement per entry doubles the cost of a request in the gateway and
@@ -56,7 +53,6 @@ export class AuditLog {
   readonly #options: AuditLogOptions;
   /** Last committed head per chain. Saves a query; the insert checks that the head is still current. */
   readonly #heads = new Map<string, Head>();
-  /** Chain name by lane. */
   readonly #writers = new Map<string | undefined, string>();
   readonly #waiting: Waiting[] = [];
   /** Detected gaps that are not yet recorded in the log. */
@@ -119,7 +115,6 @@ export class AuditLog {
   /**
    * Appends within the caller's database transaction, for changes that involve no signature. Takes one statement unless
    * another process writes the chain. Call `committed` after COMMIT.
-   * @param lane selects the chain; undefined is the gateway's default chain
    * @throws StoreUnavailableError or RpcError
    */
   async append(queries: Queries, entries: AuditEntry[], lane?: string): Promise<Appended> {
@@ -183,7 +178,6 @@ export class AuditLog {
     this.#options.onGap?.(gap);
   }
 
-  /** Updates the cached head and counters after the transaction of `append` has committed. */
   committed({ head, entries }: Appended): void {
     this.#heads.set(head.writer, head);
     this.#appendedTotal += entries.length;

@@ -8,7 +8,6 @@ import type { Logger } from 'pino';
 import { RateLimiter } from '../../base/limits.ts';
 import type { AuditLog } from './log.ts';
 
-/** Entry rate limits, per user and in total. */
 const PER_USER_LIMIT = { perSecond: 0.2, burst: 20 };
 const TOTAL_LIMIT = { perSecond: 5, burst: 200 };
 const MAX_USERS = 1_000;
@@ -29,7 +28,6 @@ export class RefusalLog {
     this.#total = new RateLimiter({ ...TOTAL_LIMIT, ...clock, maxKeys: 1 });
   }
 
-  /** Number of refusals skipped since the last written entry. */
   get leftOut(): number {
     return this.#leftOut;
   }

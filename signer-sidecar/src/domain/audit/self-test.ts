@@ -9,10 +9,7 @@ export function selfTestDigest(seed: Uint8Array, index: number): Buffer {
 }
 
 /**
- * Writes the audit entry of a self-test.
- * @param rule reason for the self-test
- * @param signatures maximum number of signatures, up to 256
- * @returns the digests, each to be signed at most once
+ * Writes the audit entry of a self-test and returns `signatures` digests (up to 256), each to be signed at most once.
  * @throws if the entry cannot be written; nothing may be signed
  */
 export async function beginSelfTest(

@@ -23,7 +23,6 @@ interface StoredPart {
   faults: number;
   /** The fault with the highest sequence number. */
   fault?: Fault;
-  /** Query duration, in milliseconds. */
   tookMs: number;
 }
 

@@ -7,7 +7,6 @@ import { KEY, TestLog } from '../../../test/audit/audit-fixture.ts';
 
 const publicKey = KEY.publicKey;
 
-/** Builds a log with two writers (one starts in format 1), three checkpoints and two entries after the last. */
 function sample(): TestLog {
   const log = new TestLog();
   log.format1Entry('n1');

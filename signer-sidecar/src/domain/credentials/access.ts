@@ -15,7 +15,9 @@ import { validGrants } from './session-rows.ts';
 
 /** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;
-/** Time that a password keeps the token logged in, so that occasional use avoids a login. As long as a session. */
+/**
+ * How long a password keeps the token logged in, so that occasional use avoids a login. Equals a session's lifetime.
+ */
 const PASSWORD_HOLD_MS = 900_000;
 /** Interval of the check for revocations by other gateways. */
 const CHECK_MS = 2_000;
@@ -53,12 +55,10 @@ export class Access implements Authorizer {
     this.#organization = organization;
   }
 
-  /** Number of cached grants. */
   get size(): number {
     return this.#grants.size;
   }
 
-  /** Polls for revocations until `stop`. */
   start(): void {
     this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
   }
@@ -195,7 +195,7 @@ export class Access implements Authorizer {
     if (oldest !== undefined) this.#grants.delete(oldest);
   }
 
-  /** Drops expired and revoked grants. @throws StoreUnavailableError or similar; unexpired grants are then kept */
+  /** Drops expired and revoked grants. Throws if the database is unavailable; unexpired grants are then kept. */
   async check(): Promise<void> {
     const { store, now } = this.#organization;
     const at = now();

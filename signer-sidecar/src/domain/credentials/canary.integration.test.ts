@@ -1,6 +1,6 @@
 /**
- * Checks that passwords and PINs leak nowhere. Runs two gateway processes through a user's whole lifecycle, then
- * searches logs, the database, files, environments and arguments. Planted secrets prove that the search works.
+ * Searches logs, the database, files, environments and arguments for passwords and PINs after a user's whole lifecycle
+ * at two gateway processes. Planted secrets prove that the search works.
  */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';

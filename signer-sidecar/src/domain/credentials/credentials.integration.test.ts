@@ -1,4 +1,3 @@
-/** Tests users, sessions and the PIN against a real token, HSM process and databases. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -643,7 +642,6 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   });
 });
 
-/** Kills a gateway's HSM process, as a crash would, and waits until the gateway notices. */
 async function killHsm({ hsm }: TestCredentialServices): Promise<void> {
   const pid = hsm.pid();
   if (pid === undefined || !readdirSync('/proc').includes(String(pid))) throw new Error('no HSM process');

@@ -29,7 +29,7 @@ export class DisabledUsers {
   readonly #store: Pick<Store, 'query' | 'whenReady'>;
   readonly #organization: string;
   readonly #followers = new Set<{ user: string; end(): void }>();
-  /** By `identityKey`. Undefined until the database has answered once. */
+  /** By `identityKey`. Undefined until the first successful read. */
   #disabled: ReadonlySet<string> | undefined;
   #started = 0;
   #applied = 0;
@@ -52,7 +52,7 @@ export class DisabledUsers {
     clearInterval(this.#timer);
   }
 
-  /** Reads the list again, and keeps the last one if the database does not answer. Never rejects. */
+  /** Keeps the last list if the database is unavailable. Never rejects. */
   async refresh(): Promise<void> {
     this.#started += 1;
     const generation = this.#started;
@@ -78,10 +78,7 @@ export class DisabledUsers {
     }
   }
 
-  /**
-   * Calls `end` when the user becomes disabled, so that their subscriptions stop.
-   * @returns a function to call when the WebSocket closes
-   */
+  /** Calls `end` when the user becomes disabled. Call the returned function when the WebSocket closes. */
   follow(identity: Identity, end: () => void): () => void {
     const follower = { user: identityKey(identity), end };
     this.#followers.add(follower);

@@ -1,4 +1,3 @@
-/** Tests sessions and users through the gateway, with HTTPS, WebSocket and unmodified ethers. */
 import { rmSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

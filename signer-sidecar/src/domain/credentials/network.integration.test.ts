@@ -1,7 +1,4 @@
-/**
- * Tests an account token on a network HSM that several gateways share and that locks after wrong PINs. Assertions read
- * the HSM's own log.
- */
+/** The network HSM is shared by several gateways and locks after wrong PINs. Assertions read its own log. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,7 +48,6 @@ async function bootstrapped(): Promise<{ one: TestCredentialServices; secret: st
 const hsmLogCount = (what: 'login' | 'refused' | 'logout') =>
   device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
 const tokenFile = () => join(device.directory, 'tokens', TOKEN.serial, 'token');
-/** Reads the token's current PIN. */
 const pin = () => readFileSync(tokenFile(), 'utf8').split('\n')[1]!;
 const sign = (at: TestCredentialServices) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
 const open = async (at: TestCredentialServices, secret: string) =>

@@ -1,5 +1,3 @@
-/** Wires up the services that unlock the account token for users. */
-
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import { Counter } from 'prom-client';
@@ -22,7 +20,6 @@ export interface Credentials {
   readonly access: Access;
   readonly disabled: DisabledUsers;
   readonly routes: RestRoute[];
-  /** Applies `guardRoute` to a route of the gateway. */
   guard(route: RestRoute): RestRoute;
   stop(): void;
 }

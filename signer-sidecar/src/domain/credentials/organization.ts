@@ -1,4 +1,3 @@
-/** Shared context of an organization's credential services: database, HSM process, throttles and audit log. */
 import { createHmac, hash } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type {
@@ -54,7 +53,6 @@ export interface OrganizationParts {
   now?: () => number;
 }
 
-/** The authenticated caller of a request, with the method and remote address. */
 export interface Requester {
   identity: Identity;
   rules: readonly string[];
@@ -87,12 +85,12 @@ export class Organization {
     this.#pins = new Throttle(parts.store, parts.organization, parts.throttle ?? pinThrottle);
   }
 
-  /** Sends a request to the HSM process. @throws CredentialError, HsmError */
+  /** @throws CredentialError, HsmError */
   requestHsm<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
     return (this.#parts.replacement ?? this.hsm).credential(request);
   }
 
-  /** Runs `work` and converts any error to an RpcError. */
+  /** Converts any error of `work` to an RpcError. */
   async guarded<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -101,10 +99,7 @@ export class Organization {
     }
   }
 
-  /**
-   * Runs `work` with the session or password from the caller's headers.
-   * @throws RpcError if there is neither, or it is not valid for the caller
-   */
+  /** @throws RpcError if the caller has no valid session or password */
   async withProof<T>(
     requester: Requester,
     access: Caller['access'],
@@ -181,7 +176,7 @@ export class Organization {
     return this.#throttle.failed(attempt, keyed.digest('hex'));
   }
 
-  /** Counts an attempt. @throws RpcError too_many_passwords */
+  /** @throws RpcError too_many_passwords */
   async countAttempt(attempt: Attempt): Promise<void> {
     const wait = await this.#throttle.take(attempt);
     if (wait > 0) throw tooManyPasswords(wait);
@@ -271,7 +266,6 @@ export class Organization {
     return result;
   }
 
-  /** Builds a credential audit entry stamped with the current time. */
   entry(
     origin: { who: AuditActor; method: string; rules: readonly string[]; result?: Verdict['result'] },
     action: CredentialAction,

@@ -24,7 +24,10 @@ export interface PinChange {
   changedAtToken: boolean;
 }
 
-/** @returns the version of the now active credential. @throws RpcError; the old credential stays active */
+/**
+ * Returns the version of the now active credential.
+ * @throws RpcError; the old credential stays active
+ */
 export function changePin(
   organization: Organization,
   requester: Requester,
@@ -47,7 +50,6 @@ export function changePin(
   );
 }
 
-/** The requester of a PIN change and their proof. */
 interface ChangeContext {
   organization: Organization;
   asker: Requester;
@@ -107,7 +109,6 @@ const notInitialized = () =>
     'Initialize it with POST /v1/bootstrap (kubectl quorum signer init).',
   );
 
-/** Stores the new credential as pending. */
 async function begin(
   { organization, asker: requester, proof }: ChangeContext,
   active: CredentialRow,
@@ -161,7 +162,7 @@ const unchanged: ReadonlySet<CredentialErrorCode> = new Set([
   'PIN_CHANGE_REFUSED',
 ] satisfies CredentialErrorCode[]);
 
-/** The same for a resumed change: only the token's rejection of the new PIN proves that it was not set earlier. */
+/** For a resumed change, only the token's rejection of the new PIN proves that it was not set earlier. */
 const unchangedResumed: ReadonlySet<CredentialErrorCode> = new Set([
   'PIN_CHANGE_UNSUPPORTED',
   'PIN_CHANGE_REFUSED',
@@ -169,7 +170,6 @@ const unchangedResumed: ReadonlySet<CredentialErrorCode> = new Set([
 
 type Applied = CredentialResults['apply-pin'];
 
-/** Changes the PIN on the token, then activates the credential in the database. */
 async function change(
   { organization, asker: requester, proof }: ChangeContext,
   active: CredentialRow,

@@ -1,5 +1,3 @@
-/** Client errors for a credential that could not be unlocked, in the format of errors.ts. */
-
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { CredentialError } from '../../adapters/sealing/types.ts';
 import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
@@ -107,7 +105,6 @@ export const wrongPin = (cause: unknown) =>
     { httpStatus: 401, cause },
   );
 
-/** HTTP 409: the request conflicts with the current state. */
 export const conflict = (reason: string, message: string, action: string) =>
   new RpcError(codes.invalidParams, message, { reason, action }, { httpStatus: 409 });
 
@@ -131,7 +128,6 @@ const ROTATED = 'Open a new session with your password. The PIN may have changed
 const PIN_DIFFERS_ACTION =
   "The token's PIN differs from the one stored for the organization. An administrator can set the correct PIN with POST /v1/pin.";
 
-/** Converts any error from unlocking a credential to the gateway's client error. */
 export function toRefusal(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (error instanceof HsmError) return hsmUnavailable(error.code, error.retryable, error);

@@ -1,4 +1,3 @@
-/** Access with the JWT of a deleted or disabled user, at two gateways that share a database. */
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

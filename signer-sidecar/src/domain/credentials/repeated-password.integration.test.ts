@@ -1,4 +1,3 @@
-/** Tests a client that repeats one wrong password, with two gateways, a real token and the default limits. */
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {

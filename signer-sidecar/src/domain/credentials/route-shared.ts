@@ -1,4 +1,3 @@
-/** Scopes, schemas and request helpers that the session and user routes share. */
 import { z } from 'zod';
 import { invalidParams } from '../../base/errors.ts';
 import type { RestRequest } from '../../base/rest-route.ts';
@@ -28,7 +27,7 @@ export function requesterOf(method: string, { caller, remoteAddress }: RestReque
   return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
 }
 
-/** Returns the `{id}` path parameter. @throws RpcError if it is not a UUID */
+/** @throws RpcError if the `{id}` path parameter is not a UUID */
 export function pathId({ params: { id } }: RestRequest): string {
   if (id !== undefined && z.uuid().safeParse(id).success) return id;
   throw invalidParams('id: must be a UUID', {

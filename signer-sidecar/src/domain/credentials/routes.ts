@@ -1,4 +1,3 @@
-/** REST routes for users and the PIN. The session routes are in session-routes.ts. */
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import type { Organization } from './organization.ts';
@@ -80,7 +79,6 @@ export interface CredentialServices {
   sessions: Sessions;
 }
 
-/** Returns all routes that need the account token's credential. */
 export function credentialRoutes({ organization, users, sessions }: CredentialServices): RestRoute[] {
   return [
     ...sessionRoutes(sessions),

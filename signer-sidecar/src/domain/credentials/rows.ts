@@ -1,11 +1,8 @@
-/** Queries for an organization's users, credentials and invitations. Sessions are in session-rows.ts. */
-
 import type { CredentialRow, InvitationRow, UserRef, UserRole, WrapRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 export type UserState = 'invited' | 'active' | 'disabled';
 
-/** A user as listed to administrators. */
 export interface UserRecord {
   readonly user: UserRef;
   readonly state: UserState;
@@ -120,8 +117,6 @@ export async function setOrganization(queries: Queries, organization: string, ke
   );
 }
 
-// --- Password-wrapped keys
-
 export async function findWrap(queries: Queries, userId: string): Promise<WrapRow | undefined> {
   const [row] = await queries.query<{
     key_version: number;
@@ -136,10 +131,8 @@ export async function findWrap(queries: Queries, userId: string): Promise<WrapRo
 }
 
 /**
- * Replaces a wrapped key only if it is still the one that `wrap` was derived from, so that an old password cannot
- * overwrite a new one. The salt identifies the key, because versions restart with each invitation.
- * @param salt salt of the key to replace
- * @returns false if the key has changed meanwhile
+ * Replaces the wrapped key that has `salt`, so that an old password cannot overwrite a new one. The salt identifies the
+ * key, because versions restart with each invitation. Returns false if the key has changed meanwhile.
  */
 export async function replaceWrap(queries: Queries, userId: string, salt: string, wrap: WrapRow): Promise<boolean> {
   const replaced = await queries.query(
@@ -160,8 +153,6 @@ export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): 
   );
 }
 
-// --- Credentials
-
 /** Returns the active credential, followed by the pending one if a PIN change has begun. */
 export async function credentialRows(queries: Queries, organization: string): Promise<CredentialRow[]> {
   const rows = await queries.query<{ version: number; key_version: number; sealed: string; archive: string | null }>(
@@ -177,7 +168,6 @@ export async function credentialRows(queries: Queries, organization: string): Pr
   }));
 }
 
-/** Stores a credential, replacing the one that has the same state or version. */
 export async function putCredential(
   queries: Queries,
   organization: string,
@@ -199,7 +189,7 @@ export async function dropPending(queries: Queries, organization: string): Promi
   await queries.query("DELETE FROM credentials WHERE organization = $1 AND state = 'pending'", [organization]);
 }
 
-/** Claims the pending PIN change. @returns a mark that identifies the claim, or undefined if no change is pending */
+/** Claims the pending PIN change. Returns a mark that identifies the claim, or undefined if none is pending. */
 export async function resumePending(queries: Queries, organization: string): Promise<string | undefined> {
   const [row] = await queries.query<{ mark: string }>(
     `UPDATE credentials SET created_at = clock_timestamp() WHERE organization = $1 AND state = 'pending'
@@ -216,8 +206,6 @@ export async function dropOwnPending(queries: Queries, organization: string, mar
     [organization, mark],
   );
 }
-
-// --- Invitations
 
 export async function putInvitation(
   queries: Queries,

@@ -1,4 +1,3 @@
-/** REST routes that open, list and close sessions. */
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import { sessionRequired } from './refusals.ts';

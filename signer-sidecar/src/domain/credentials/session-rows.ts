@@ -1,5 +1,3 @@
-/** Queries for an organization's sessions. */
-
 import type { SessionRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { type UserColumns, userColumns, userRef } from './rows.ts';
@@ -28,7 +26,6 @@ function sessionRow(row: SessionColumns): SessionRow {
   };
 }
 
-/** Finds an unexpired session of an active user. */
 export async function findSession(
   queries: Queries,
   organization: string,
@@ -102,7 +99,6 @@ export async function updateSession(queries: Queries, { id, sealed, credentialVe
   ]);
 }
 
-/** Deletes expired sessions and invitations. */
 export async function deleteExpired(queries: Queries, now: number): Promise<void> {
   await queries.query('DELETE FROM sessions WHERE expires_ms <= $1', [now]);
   await queries.query('DELETE FROM invitations WHERE expires_ms <= $1', [now]);
@@ -113,7 +109,6 @@ export async function deleteSessions(queries: Queries, where: 'id' | 'user_id', 
   return rows.map(({ id }) => id);
 }
 
-/** Deletes the sessions whose credential version is not `version`. */
 export async function deleteOutdatedSessions(queries: Queries, organization: string, version: number): Promise<void> {
   await queries.query(
     `DELETE FROM sessions USING users u
@@ -122,7 +117,6 @@ export async function deleteOutdatedSessions(queries: Queries, organization: str
   );
 }
 
-/** An open session as listed to its user and to administrators. */
 export interface SessionSummary {
   readonly id: string;
   readonly userId: string;

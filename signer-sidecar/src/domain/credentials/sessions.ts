@@ -89,7 +89,7 @@ export class Sessions {
     });
   }
 
-  /** Closes the session with this secret. @throws RpcError session_invalid */
+  /** @throws RpcError session_invalid */
   close(requester: Requester, secret: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const { session } = await this.#organization.sessionProof(requester.identity, secret);
@@ -97,7 +97,6 @@ export class Sessions {
     });
   }
 
-  /** Revokes one of the caller's sessions by ID, or any user's session if `anyUser` is set. */
   revoke(requester: Requester, id: string, anyUser: boolean): Promise<void> {
     return this.#organization.guarded(async () => {
       const { store, name } = this.#organization;
@@ -119,7 +118,6 @@ export class Sessions {
     this.#access.revoke({ session: id });
   }
 
-  /** Lists the caller's open sessions, or those of all users if `all` is set. */
   list({ identity }: Requester, all: boolean): Promise<SessionSummary[]> {
     return this.#organization.guarded(async () => {
       const { store, name, now } = this.#organization;

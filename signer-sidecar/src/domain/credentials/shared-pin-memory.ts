@@ -1,6 +1,4 @@
-/**
- * Remembers refused PINs for all gateways of the organization, because a token locks after a few wrong PINs in total.
- */
+/** Refused PINs are remembered for all gateways, because a token locks after a few wrong PINs in total. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,9 +16,7 @@ const PAUSE_MS = 50;
 const RECORD_PAUSE_MS = 1_000;
 /** In seconds. */
 const NEVER = 1e12;
-/**
- * Tolerance in seconds. The embedded database has millisecond precision, so a refusal can seem to precede its attempt.
- */
+/** The embedded database has millisecond precision, so a refusal can seem to precede its attempt. */
 const CLOCK_TOLERANCE_SECONDS = 0.05;
 
 export class SharedPinMemory implements PinMemory {

@@ -24,7 +24,6 @@ beforeEach(() => {
 afterAll(() => store.close());
 
 const attempt = (subject: string) => ({ issuer: 'https://login.alpha.example', subject, address: '192.0.2.7' });
-/** Simulates the passing of time by moving the stored timestamps back. */
 const later = (seconds: number) =>
   store.query(
     `UPDATE credential_failures SET last_at = last_at - make_interval(secs => $1),

@@ -36,7 +36,6 @@ export const pinThrottle: ThrottleOptions = {
   forgiveSeconds: 864,
 };
 
-/** The user and address that an attempt is counted against. */
 export interface Attempt {
   issuer: string;
   subject: string;
@@ -130,10 +129,7 @@ export class Throttle {
     return row === undefined ? 0 : Math.max(1, Math.ceil(Number(row.wait)));
   }
 
-  /**
-   * Records a wrong secret. Repeating one of the user's recent wrong secrets is not a new guess, so it is refunded.
-   * @param fingerprint identifies the secret, and is stored in the database
-   */
+  /** Stores the fingerprint of a wrong secret. Repeating a recent one is not a new guess, so it is refunded. */
   async failed(attempt: Attempt, fingerprint: string): Promise<'new' | 'repeated'> {
     const parameters = [userKey(this.#organization, attempt), fingerprint];
     const added = await this.#queries.query(
@@ -167,7 +163,6 @@ export class Throttle {
     );
   }
 
-  /** Deletes rows whose count has expired. */
   async forget(): Promise<void> {
     await this.#queries.query('DELETE FROM credential_failures WHERE last_at < now() - make_interval(secs => $1)', [
       this.#options.forgetSeconds,

@@ -54,7 +54,7 @@ export class TokenReplacement {
       .catch((error: unknown) => log.warn({ err: error }, 'the token replacement is not in the audit log yet'));
   }
 
-  /** Passes a request to the HSM process. @throws CredentialError TOKEN_MISMATCH when the token lacks an account key */
+  /** @throws CredentialError TOKEN_MISMATCH when the token lacks an account key */
   async credential<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]> {
     const { hsm } = this.#parts;
     const anyRequest = request as CredentialRequest;
@@ -128,9 +128,7 @@ export class TokenReplacement {
     return this.#parts.signer.accounts.filter(({ retired }) => !retired);
   }
 
-  /**
-   * Runs `sql` and, if it changed the row, audits `action` in the same transaction. Only one gateway writes the entry.
-   */
+  /** Audits `action` in the same transaction only if `sql` changed the row, so only one gateway writes the entry. */
   async #once(action: CredentialAction, sql: string): Promise<void> {
     const { store, audit, organization } = this.#parts;
     const appended = await store.transaction(async (queries) => {

@@ -1,4 +1,3 @@
-/** Manages an organization's users: bootstrap, invitations, passwords and removal. */
 import { randomUUID } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type UserRef, type UserRole } from '../../adapters/sealing/types.ts';
@@ -142,7 +141,7 @@ export class Users {
     });
   }
 
-  /** Redeems the caller's invitation and sets their password. @throws RpcError invitation_invalid */
+  /** @throws RpcError invitation_invalid */
   enrol(requester: Requester, code: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -189,7 +188,7 @@ export class Users {
     });
   }
 
-  /** Rewraps the organization key and revokes the caller's sessions. @throws RpcError wrong_password */
+  /** @throws RpcError wrong_password */
   changePassword(requester: Requester, password: string, newPassword: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -223,7 +222,6 @@ export class Users {
     }).then(() => this.#user(id));
   }
 
-  /** Deletes a user together with their wrapped key. */
   async remove(requester: Requester, id: string, force: boolean): Promise<void> {
     await this.#change(requester, id, 'delete', async (queries, record, found) => {
       if (!force) await this.#assertNotLast(queries, id);

@@ -1,4 +1,4 @@
-/** Passwords that this gateway recently found wrong, so that a client which repeats one costs no key derivation. Memory only. */
+/** In-memory cache of recent wrong passwords, so that a client which repeats one costs no key derivation. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OpenProof } from '../../adapters/sealing/types.ts';
@@ -21,7 +21,7 @@ export class WrongPasswordCache {
     this.#now = now;
   }
 
-  /** Derives the cache key. It covers the user and the wrapped key, so it changes when the password becomes valid. */
+  /** The key covers the user and the wrapped key, so it changes when the password becomes valid. */
   cacheKey(proof: OpenProof): string {
     return createHmac('sha256', this.#key).update(JSON.stringify(proof)).digest('base64');
   }

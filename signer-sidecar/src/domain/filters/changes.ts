@@ -1,6 +1,6 @@
 /**
- * Reads a filter's undelivered changes from one node. Blocks are final, so all nodes return the same changes for the
- * same blocks, and a node that is behind the filter returns none.
+ * Blocks are final, so all nodes return the same changes for the same blocks. A node that is behind the filter returns
+ * none.
  */
 import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type Criteria, logQuery, quantity } from './criteria.ts';
@@ -27,7 +27,10 @@ const MAX_HASHES = 50_000;
 /** Above the 5120 transactions that geth's pool holds by default. */
 const MAX_POOLED = 8_192;
 
-/** Calls `method` once per parameter list. Unlike `ChainClient.call`, it limits the response size. @throws RpcError */
+/**
+ * Calls `method` once per parameter list. Unlike `ChainClient.call`, it limits the response size.
+ * @throws RpcError
+ */
 export async function results<Result>(
   node: CallForwarder,
   method: string,
@@ -135,7 +138,7 @@ export async function newTransactions(node: CallForwarder, progress: Progress): 
   };
 }
 
-/** geth removes mined transactions from its pool a moment after the block, so nonces decide what is mined as of `head`. */
+/** geth drops mined transactions from its pool shortly after the block, so nonces decide what is mined at `head`. */
 async function unmined(node: CallForwarder, head: number, known: Set<string>): Promise<string[]> {
   const [pool] = await results<Pool>(node, 'txpool_content', [[]]);
   const senders = Object.entries(pool!.pending)

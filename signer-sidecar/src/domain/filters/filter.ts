@@ -7,7 +7,6 @@ export type Definition =
   /** `tessera` names the Tessera whose private state the gateway served when the filter was created. */
   | { kind: 'logs'; criteria: Criteria; tessera?: string | undefined };
 
-/** A filter's delivery position. */
 export interface Progress {
   /** Last block whose changes were delivered. */
   block: number;
@@ -41,7 +40,10 @@ export const FILTER_LIMITS = {
 
 /** Storage for filters. Methods reject only with RpcError. */
 export interface FilterStore {
-  /** Adds a filter, after removing those expired at `filter.polledAt`. @throws RpcError `too_many_filters` */
+  /**
+   * Also removes the filters that have expired at `filter.polledAt`.
+   * @throws RpcError `too_many_filters`
+   */
   add(filter: Filter): Promise<void>;
   find(owner: string, id: string): Promise<Filter | undefined>;
   touch(filter: Filter, now: number): Promise<void>;

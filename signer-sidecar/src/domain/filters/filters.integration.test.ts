@@ -1,4 +1,4 @@
-/** Tests two gateways' filters with one store and one chain (anvil). The second gateway's node can lag. */
+/** Two gateways share one store and one chain (anvil). The second gateway's node can lag. */
 import { id, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -60,7 +60,6 @@ async function send(): Promise<string> {
   return (await chain.rpc('eth_sendRawTransaction', [await wallet.signTransaction(fields)])) as string;
 }
 
-/** @returns the new block's hash */
 async function mine(): Promise<string> {
   await chain.rpc('evm_mine');
   return ((await chain.rpc('eth_getBlockByNumber', ['latest', false])) as { hash: string }).hash;

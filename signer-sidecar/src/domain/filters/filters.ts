@@ -27,7 +27,7 @@ export class Filters {
     this.#now = parts.now ?? (() => Date.now());
   }
 
-  /** @returns the call's result @throws RpcError */
+  /** @throws RpcError */
   handle(
     call: Omit<RpcCall, 'id'>,
     user: Pick<Identity, 'issuer' | 'subject'>,
@@ -84,7 +84,7 @@ export class Filters {
     return filter !== undefined && filter.polledAt + FILTER_LIMITS.lifetimeMs > this.#now() ? filter : undefined;
   }
 
-  /** Polls a filter. Among concurrent polls, only the one that advances the filter returns the changes. */
+  /** Among concurrent polls, only the one that advances the filter returns the changes. */
   async #poll(filter: Filter, budget: ResponseBudget): Promise<unknown[]> {
     const { items, progress } = await budget.borrow(() => this.#changes(filter));
     if (items.length === 0 && progress.block === filter.progress.block) return [];

@@ -1,7 +1,4 @@
-/**
- * Filter store of a gateway without a signer. That gateway is the only pod behind its Service, and loses its filters on
- * restart, as geth does.
- */
+/** For a gateway without a signer: the only pod behind its Service. It loses its filters on restart, as geth does. */
 import { tooManyFilters } from '../../base/errors.ts';
 import { exceededLimit, FILTER_LIMITS, type Filter, type FilterStore, type Progress } from './filter.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Tracks one WebSocket's filters and removes them when it closes, as geth does. They share the store and limits with
- * HTTP filters.
- */
+/** One WebSocket's filters, removed when it closes, as in geth. They share the store and limits with HTTP filters. */
 import { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
@@ -24,7 +21,7 @@ export class SocketFilters {
     this.#user = user;
   }
 
-  /** @returns the call's result @throws RpcError */
+  /** @throws RpcError */
   async handle(call: RpcCall, budget: ResponseBudget): Promise<unknown> {
     const result = await this.#filters.handle(call, this.#user, budget);
     if (call.method === 'eth_uninstallFilter') this.#ids.delete((call.params as unknown[])[0]);

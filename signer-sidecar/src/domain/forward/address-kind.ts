@@ -24,8 +24,7 @@ function onPublicState(opcode: string, address: string): { method: string; param
 }
 
 /**
- * Classifies an address at one node. The merged view is read before the public one, so a public contract that is
- * created in between does not look private.
+ * The merged view is read before the public one, so a public contract created in between does not look private.
  * @param address 0x and 40 hex digits
  * @throws RpcError if the node does not respond
  */

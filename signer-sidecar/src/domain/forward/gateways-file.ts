@@ -22,7 +22,7 @@ export class GatewaysFile {
     this.#poll = setInterval(() => this.check(), pollMs).unref();
   }
 
-  /** Reloads the file. An invalid file leaves the previous list in place. */
+  /** An invalid file leaves the previous list in place. */
   check(): void {
     try {
       const text = readFileSync(this.#file, 'utf8');

@@ -1,4 +1,3 @@
-/** Tests failover between two gateways of an organization whose nodes die, hang, lag or lose transactions. */
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { Wallet } from 'ethers';

@@ -1,6 +1,6 @@
 /**
- * The nodes that a gateway can reach: its pod's geth, and the organization's other nodes through their gateways. A
- * request goes to the first node in order that responds, so it survives a node that is down, hangs or lags.
+ * The pod's geth, and the organization's other nodes through their gateways. A request goes to the first node in order
+ * that responds, so it survives a node that is down, hangs or lags.
  */
 
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -28,7 +28,6 @@ const MISSES = 2;
 export interface NodesOptions {
   /** URLs of geth in this pod. Absent if the pod has no node. */
   own?: { http: string; ws: string } | undefined;
-  /** Client for the local node. Defaults to a plain Upstream. */
   ownUpstream?: Upstream | undefined;
   /** Name of the local node's TesseraNode. */
   tessera?: string | undefined;
@@ -38,7 +37,6 @@ export interface NodesOptions {
   pollMs?: number;
 }
 
-/** A node's connection and health, as tracked by this gateway. */
 export class KnownNode implements NodeView {
   readonly name: string;
   readonly own: boolean;
@@ -84,7 +82,6 @@ export class KnownNode implements NodeView {
     }
   }
 
-  /** Fetches the latest block and updates `head` and `up`. */
   async pollHead(): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
@@ -130,7 +127,6 @@ export class Nodes implements ChainClient, CallForwarder {
     this.own = new KnownNode('own', true, upstream, own.ws, options.tessera);
   }
 
-  /** Starts polling the heads of all nodes. */
   start(): void {
     const poll = async () => {
       await Promise.all(this.all().map((node) => node.pollHead()));
@@ -161,7 +157,6 @@ export class Nodes implements ChainClient, CallForwarder {
     return new KnownNode(name, false, new Upstream(url, { tls, connections: 16 }), webSocketUrl(url), tessera);
   }
 
-  /** Returns the local and the other nodes, unordered. */
   all(): KnownNode[] {
     return this.own === undefined ? this.#others : [this.own, ...this.#others];
   }
@@ -170,19 +165,17 @@ export class Nodes implements ChainClient, CallForwarder {
     return inOrder(this.all(), this.#options.tessera);
   }
 
-  /** Returns the preferred node. */
   first(): KnownNode | undefined {
     return this.#inOrder()[0];
   }
 
-  /** Whether the local node is down or behind the others. */
   ownLags(): boolean {
     const best = bestHead(this.all());
     if (this.own === undefined || best === undefined) return false;
     return !this.own.up || (this.own.head !== undefined && isBehind(this.own.head, best));
   }
 
-  /** Tries the nodes in order. @throws RpcError with the node's error, or `node_unavailable` if none responds */
+  /** @throws RpcError with the node's error, or `node_unavailable` if none responds */
   async #requestInOrder<Answer>(
     request: (upstream: Upstream, isFirst: boolean) => Promise<Answer>,
     nodes = this.#inOrder(),
@@ -249,7 +242,7 @@ export class Nodes implements ChainClient, CallForwarder {
     };
   }
 
-  /** Opens a WebSocket to the preferred node. @throws Error if there is no node */
+  /** @throws Error if there is no node */
   openWebSocket(ownOnly: boolean): WebSocket {
     const node = ownOnly ? this.own : this.first();
     if (node === undefined) throw new Error('no node is available');

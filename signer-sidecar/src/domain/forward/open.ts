@@ -1,5 +1,3 @@
-/** Wires up a gateway's upstreams: its node, the organization's other nodes and Tessera. */
-
 import { dirname, join } from 'node:path';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';

@@ -1,13 +1,9 @@
-/** Orders nodes for a request: the pod's own node while it keeps up, then the organization's other nodes. */
-
-/** A node's latest block. */
 export interface Head {
   number: number;
   /** Block timestamp, as Unix time in seconds. */
   time: number;
 }
 
-/** The state of a node that ordering depends on. */
 export interface NodeView {
   name: string;
   /** Whether the node runs in this pod. */
@@ -30,7 +26,6 @@ export function isBehind(head: Head, best: Head): boolean {
   return best.number - head.number > BEHIND_BLOCKS || best.time - head.time > BEHIND_SECONDS;
 }
 
-/** Returns the highest head among the nodes that are up. */
 export function bestHead(nodes: readonly NodeView[]): Head | undefined {
   let best: Head | undefined;
   for (const { up, head } of nodes) {

@@ -3,9 +3,7 @@ import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { KnownNode, type Nodes } from './nodes.ts';
 import { Parties } from './parties.ts';
 
-/**
- * Creates a node of a chain with one block per minute. It reports one of `heads` per request, then repeats the last.
- */
+/** Stand-in node with one block per minute. Reports one of `heads` per request, then repeats the last. */
 async function node(name: string, heads: number[], tessera?: string): Promise<KnownNode> {
   const call = async (method: string) => {
     const number = `0x${(heads.length > 1 ? heads.shift() : heads[0])!.toString(16)}`;

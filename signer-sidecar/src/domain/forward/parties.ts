@@ -23,7 +23,6 @@ export class Parties {
     this.#nodes = nodes;
   }
 
-  /** Names of the organization's TesseraNodes that a node uses. */
   tesseras(): string[] {
     return [...new Set(this.#nodes.all().flatMap(({ tessera }) => tessera ?? []))];
   }
@@ -75,7 +74,7 @@ export class Parties {
     }
   }
 
-  /** Polls a node's head. Concurrent requests share one poll. */
+  /** Concurrent requests share one poll. */
   #poll(node: KnownNode): Promise<unknown> {
     const running = this.#polls.get(node);
     if (running !== undefined) return running;

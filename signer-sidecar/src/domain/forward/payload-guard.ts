@@ -90,7 +90,10 @@ export class PayloadGuard extends Upstream {
     return answers.map((answer, at) => (answer === undefined ? forwarded.shift()! : respond(calls[at]!, answer)));
   }
 
-  /** @returns the response, or undefined if the call is safe to forward to geth @throws RpcError */
+  /**
+   * Returns the response, or undefined if the call is safe to forward to geth.
+   * @throws RpcError
+   */
   async #intercept({ method, params }: Call): Promise<UpstreamResponse | undefined> {
     const first: unknown = Array.isArray(params) ? params[0] : undefined;
     if (typeof first !== 'string') return undefined;

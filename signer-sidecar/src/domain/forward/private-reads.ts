@@ -80,7 +80,7 @@ function fieldOf(object: unknown, name: string): unknown[] {
   return Object.entries(object).flatMap(([key, value]) => (key.toLowerCase() === name ? [value] : []));
 }
 
-/** GoQuorum marks a private transaction with v 37 or 38. @param v as a JSON-RPC quantity */
+/** GoQuorum marks a private transaction with v 37 or 38. `v` is a JSON-RPC quantity. */
 export function isPrivateV(v: unknown): boolean {
   return v === '0x25' || v === '0x26';
 }

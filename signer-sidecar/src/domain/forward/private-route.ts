@@ -1,6 +1,6 @@
 /**
- * Routes private transactions. Payloads go to the node's own Tessera or, if there is none (a validator, a signer
- * without a node), through the gateway of one of the organization's nodes that has Tessera.
+ * Payloads go to the node's own Tessera or, if there is none (a validator, a signer without a node), through the
+ * gateway of one of the organization's nodes that has Tessera.
  */
 
 import { ENHANCEMENTS_DISABLED, outcomeOf } from '../../adapters/geth/outcome.ts';
@@ -56,7 +56,6 @@ export class PrivateRoute implements PayloadStore {
 
   /**
    * Sends a signed private transaction to a node whose Tessera has its payload.
-   * @returns the node's response
    * @throws RpcError if no such node responds
    */
   async send(raw: string, { args, manager: tesseraName }: PrivateSend): Promise<UpstreamResponse> {
@@ -77,10 +76,7 @@ export class PrivateRoute implements PayloadStore {
     throw upstreamUnavailable(last ?? new Error(`no node that uses Tessera ${tesseraName} is available`));
   }
 
-  /**
-   * Handles this gateway's JSON-RPC methods for private transactions.
-   * @throws RpcError
-   */
+  /** @throws RpcError */
   async handle(method: PrivateMethod, params: unknown, identity: Identity): Promise<unknown> {
     if (method === 'eth_sendRawPrivateTransaction') return this.#raw(params, identity.isNode === true);
     if (!identity.isNode) {

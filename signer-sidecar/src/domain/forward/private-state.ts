@@ -21,7 +21,7 @@ const MAX_KNOWN_ADDRESSES = 10_000;
 /** Maximum addresses to classify per log filter. A filter with more counts as private. */
 const MAX_FILTER_ADDRESSES = 100;
 
-/** Adapts routing to one entry point: its way to call a node, and to build responses locally. */
+/** How one entry point calls a node and builds responses locally. */
 interface CallAdapter<Question, Answer> {
   send(node: ChainClient & CallForwarder, calls: Question[]): Promise<Answer[]>;
   /** Builds the null receipt of a transaction that is not mined. */
@@ -43,7 +43,6 @@ export class PrivateState implements ChainClient, CallForwarder {
     this.#parties = parties;
   }
 
-  /** Names of all TesseraNodes that the organization's nodes use. */
   tesseras(): string[] {
     return this.#parties.tesseras();
   }
@@ -57,7 +56,6 @@ export class PrivateState implements ChainClient, CallForwarder {
     return this.#tessera === undefined ? this.tesseras() : [this.#tessera];
   }
 
-  /** The Tessera whose private state is served, if it is exactly one. */
   soleTessera(): string | undefined {
     const served = this.#served();
     return served.length === 1 ? served[0] : undefined;
@@ -126,7 +124,8 @@ export class PrivateState implements ChainClient, CallForwarder {
   }
 
   /**
-   * Returns an error for each call on which the Tesseras disagree. @throws RpcError if a private state is unavailable
+   * Returns an error for each call on which the Tesseras disagree.
+   * @throws RpcError if a private state is unavailable
    */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     return this.#route<(typeof calls)[number], UpstreamResponse>(calls, {
@@ -214,7 +213,10 @@ export class PrivateState implements ChainClient, CallForwarder {
     return true;
   }
 
-  /** @param address lower case @throws RpcError if the node does not respond */
+  /**
+   * @param address lower case
+   * @throws RpcError if the node does not respond
+   */
   async kindOf(address: string, node: ChainClient = this.#nodes): Promise<AddressKind> {
     const kind = this.#known.get(address) ?? (await addressKind(node, address));
     if (this.#known.size >= MAX_KNOWN_ADDRESSES) this.#known.clear();

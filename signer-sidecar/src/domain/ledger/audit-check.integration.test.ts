@@ -121,7 +121,6 @@ test('retries soon when the checkpoint key is not known yet', async () => {
   await check.stop();
 });
 
-/** Creates a store whose last checkpoint covers 500 new entries. */
 async function storeWithLongLog(): Promise<EmbeddedStore> {
   const store = await openStore();
   const log = new TestLog();

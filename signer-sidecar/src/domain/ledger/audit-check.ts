@@ -63,7 +63,6 @@ export class AuditCheck {
   readonly #now: () => number;
   /** Time of the last clean tail verification. */
   #goodAt = Number.NEGATIVE_INFINITY;
-  /** Faults found by the last tail verification. */
   #newFaults = 0;
   /** Faults before `#since`, from the last complete history pass or the current one if it has found more. */
   #oldFaults = 0;
@@ -109,7 +108,6 @@ export class AuditCheck {
     ]);
   }
 
-  /** Runs `work` every `everyMs`, without overlap. */
   async #repeat(work: () => Promise<number | undefined>, everyMs: number): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
@@ -154,7 +152,7 @@ export class AuditCheck {
     };
   }
 
-  /** Verifies the log up to the last checkpoint. @returns the fault count, or undefined if nothing could be verified */
+  /** Verifies up to the last checkpoint. Returns the fault count, or undefined if nothing could be verified. */
   async verifyTail(): Promise<number | undefined> {
     const keys = this.#parts.publicKeys();
     if (keys.length === 0) return undefined;
@@ -213,8 +211,7 @@ export class AuditCheck {
   }
 
   /**
-   * Verifies everything before the last good checkpoint. A fault is reported immediately, and until a full pass is
-   * clean.
+   * Verifies everything before the last good checkpoint. A fault is reported at once, and until a full pass is clean.
    * @returns the fault count, or undefined if there is no good checkpoint yet
    */
   async verifyHistory(): Promise<number | undefined> {
@@ -283,9 +280,7 @@ export class AuditCheck {
     return row?.empty === true;
   }
 
-  /**
-   * Returns the oldest recent checkpoint that a current key signed. Those of earlier keys need the auditor's command.
-   */
+  /** Finds the oldest recent checkpoint that a current key signed. Earlier keys are left to offline verification. */
   async #baseline(keys: readonly string[]): Promise<SignedCheckpoint | undefined> {
     const rows = await this.#parts.store.query<{ checkpoint: string; hash: string; signature: string }>(
       `SELECT checkpoint, hash, signature FROM audit_checkpoints

@@ -34,7 +34,6 @@ export interface FullBlock {
 /** `private`: v is 37 or 38. `marker`: a privacy marker transaction, which wraps a private one. */
 export type TransactionKind = 'public' | 'private' | 'marker';
 
-/** Fields of the previous block that a block's events depend on. */
 export interface Previous {
   hash: string;
   /** Block timestamp, as Unix time in seconds. */
@@ -43,7 +42,6 @@ export interface Previous {
   validators: readonly string[];
 }
 
-/** Context shared by all event lines. */
 export interface LineContext {
   consortium: string;
   organization: string;
@@ -52,7 +50,6 @@ export interface LineContext {
   memberOf(address: string): string | undefined;
 }
 
-/** A block's events, in the form that metrics and the store consume. */
 export interface BlockEvents {
   number: number;
   hash: string;
@@ -69,7 +66,6 @@ export interface BlockEvents {
   eventLines: string[];
 }
 
-/** Thrown when the node returns a malformed block. */
 export class MalformedBlockError extends Error {
   override name = 'MalformedBlockError';
 }
@@ -181,7 +177,7 @@ function transaction(
   return { line, summary: { from, kind, contract: outcome.contract !== null, failed: outcome.status === 0 } };
 }
 
-/** Status and created contract as the ledger records them. @param receipt undefined: the outcome is not known */
+/** Status and created contract as the ledger records them. Both are null without a receipt. */
 export function outcomeOf(
   to: string | null,
   receipt: RpcReceipt | undefined,

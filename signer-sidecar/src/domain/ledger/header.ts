@@ -28,7 +28,6 @@ export interface RpcHeader {
   nonce: string;
 }
 
-/** A validator vote that the proposer included in its block. */
 export interface Vote {
   /** Lower-case 0x address. */
   recipient: string;
@@ -198,7 +197,7 @@ function number(value: Uint8Array): number {
   return value.length === 0 ? 0 : Number(BigInt(hex(value)));
 }
 
-/** Decodes RLP (Ethereum yellow paper, appendix B). @throws Error for missing or trailing bytes */
+/** RLP as in the Ethereum yellow paper, appendix B. Throws for missing or trailing bytes. */
 function decode(input: Uint8Array): RlpItem {
   const { item, end } = decodeAt(input, 0, 0);
   if (end !== input.length) throw new Error('trailing bytes after the RLP data');

@@ -15,7 +15,6 @@ const DAY_MS = 86_400_000;
 
 const expectWoken = (heads: HeadSignal) => expect(heads.next(DAY_MS)).resolves.toBeUndefined();
 
-/** Races `heads.next` against a slightly shorter timer and returns the winner. */
 async function firstToEnd(heads: HeadSignal, milliseconds: number): Promise<string> {
   const timer = sleep(milliseconds - 50, 'timer');
   const wait = heads.next(milliseconds).then(() => 'wait');

@@ -30,7 +30,6 @@ export class Members implements DeclaredValidators {
   #byId = new Map<string, LedgerMember>();
   #validators: string[] | undefined;
 
-  /** @param file if undefined, the directory is empty */
   constructor(file: string | undefined, log: Logger) {
     this.#file = file;
     this.#log = log;
@@ -38,7 +37,7 @@ export class Members implements DeclaredValidators {
     if (file !== undefined) this.#poll = setInterval(() => this.check(), POLL_MS).unref();
   }
 
-  /** Reloads the file. An invalid file leaves the previous directory in place. */
+  /** An invalid file leaves the previous directory in place. */
   check(): void {
     if (this.#file === undefined) return;
     try {

@@ -1,6 +1,4 @@
-/**
- * Metrics of the ledger observer. Label values are fixed or bounded, so chain activity cannot create unlimited series.
- */
+/** Label values are fixed or bounded, so chain activity cannot create unlimited series. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { BlockEvents, TransactionKind } from './events.ts';
 import { quorumOf } from './header.ts';
@@ -16,7 +14,6 @@ const TURNS = 3;
 /** Reason that a node's response failed validation. */
 export type Refusal = 'hash' | 'seals' | 'extra-data' | 'malformed' | 'unlinked';
 
-/** The validators as the member directory declares them. */
 export interface DeclaredValidators {
   nameOf(address: string): string | undefined;
   /** Returns lower-case addresses, or undefined if there is no directory. */

@@ -34,7 +34,7 @@ const gauges: { name: string; help: string; read: (status: NodeStatus) => number
   },
 ];
 
-/** Registers gauges that are read at scrape time. They are absent while the node is down; see `quorum_door_node_up`. */
+/** Gauges are read at scrape time. They are absent while the node is down; see `quorum_door_node_up`. */
 export function nodeMetrics(registry: Registry, status: StatusPoller): void {
   for (const { name, help, read } of gauges) {
     const gauge: Gauge = new Gauge({

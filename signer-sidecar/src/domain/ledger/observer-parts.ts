@@ -1,5 +1,3 @@
-/** Dependencies and options of the ledger observer. */
-
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
@@ -9,7 +7,6 @@ import type { PrivateOutcomes } from './private-outcomes.ts';
 import type { LedgerStore } from './store.ts';
 
 export interface ObserverOptions {
-  /** Maximum blocks and transactions per batch. */
   batchBlocks: number;
   batchTransactions: number;
   /** Lag, in blocks, beyond which the observer jumps to the head and backfills the gap in parallel. */
@@ -17,7 +14,6 @@ export interface ObserverOptions {
   leaseSeconds: number;
   /** Polling interval when no new head arrives. */
   pollMs: number;
-  /** Delay after a failure. */
   retryMs: number;
   retentionDays: number;
 }

@@ -21,7 +21,6 @@ import { BlockReader } from './reader.ts';
 import { CursorMovedError, OtherChainError, previousOf } from './store.ts';
 import type { Scan } from './store-types.ts';
 
-/** Thrown when the node responded, but its next block failed validation. */
 class RefusedError extends Error {
   override name = 'RefusedError';
   readonly reason: Refusal;
@@ -64,7 +63,6 @@ export class Observer {
     this.#context = { consortium, organization, node, memberOf: (address) => members.nameOf(address) };
   }
 
-  /** Whether this observer holds the lease. */
   get isLeader(): boolean {
     return this.#leads;
   }
@@ -110,7 +108,7 @@ export class Observer {
     else log.error({ err: error }, 'the ledger cannot be observed; retrying');
   }
 
-  /** Indexes one batch at the head and one of a backfill or rescan. @returns whether more work is ready */
+  /** Indexes one batch at the head and one of a backfill or rescan. Returns whether more work is ready. */
   async step(): Promise<boolean> {
     if (!(await this.#hasLease())) return false;
     const now = performance.now();
@@ -142,7 +140,7 @@ export class Observer {
     return (moved && head.next <= top) || filled || this.#checking;
   }
 
-  /** A party that is down must not stop the observer. @returns whether more outcomes are ready to check */
+  /** A party that is down must not stop the observer. Returns whether more outcomes are ready to check. */
   async #checkOutcomes(before: number): Promise<boolean> {
     try {
       return (await this.#parts.outcomes?.step(before)) ?? false;

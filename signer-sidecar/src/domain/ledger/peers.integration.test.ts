@@ -41,7 +41,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Creates a watcher of a node with the given peers. Undefined peers simulate a node that does not respond. */
+/** Undefined peers simulate a node that does not respond. */
 function watch(start: string[] | undefined, ready = true) {
   const state = { peers: start, ready, now: Date.parse('2026-01-01T00:00:00Z') };
   const lines: Record<string, unknown>[] = [];

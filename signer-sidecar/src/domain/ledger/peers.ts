@@ -78,7 +78,7 @@ export class PeerWatcher {
     await this.#running;
   }
 
-  /** Polls the node's peers and reports the changes. If the node does not respond, no peer is reported as lost. */
+  /** If the node does not respond, no peer is reported as lost. */
   async poll(): Promise<void> {
     const { chain, context, output, store, members } = this.#parts;
     const now = await readPeers(chain);
@@ -133,7 +133,6 @@ export class PeerWatcher {
     };
   }
 
-  /** Returns the peers for metrics, or undefined if the node has not responded recently. */
   #fresh(): Map<string, Peer> | undefined {
     return this.#now() - this.#polledAt > FRESH_MS ? undefined : this.#peers;
   }
@@ -200,7 +199,6 @@ async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
   return peers;
 }
 
-/** Extracts the public key from an enode URL. */
 function idOf(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }

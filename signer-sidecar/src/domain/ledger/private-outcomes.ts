@@ -12,7 +12,7 @@ import { isPrivateV } from '../forward/private-reads.ts';
 import type { PrivateState } from '../forward/private-state.ts';
 import { type FullBlock, type LineContext, lineHead, outcomeOf, type RpcReceipt } from './events.ts';
 
-/** Blocks searched per step, and the maximum number of blocks with private transactions checked per step. */
+/** Per step: blocks to search, and blocks with private transactions to check. */
 const RANGE = 50_000;
 const BLOCKS_AT_ONCE = 50;
 

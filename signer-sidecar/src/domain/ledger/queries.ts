@@ -3,10 +3,7 @@
 import type { LedgerQueryName, LedgerQueryResult } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/**
- * Runs a report. `since` is inclusive and `until` exclusive. They refer to block times, or to the gateway's clock for
- * connections.
- */
+/** `since` is inclusive and `until` exclusive. Both are block times, or the gateway's clock for connections. */
 export async function queryReport(
   store: Queries,
   organization: string,
@@ -31,7 +28,7 @@ export async function queryReport(
   };
 }
 
-/** Normalizes a row. One driver returns int8 and numeric as text, the other as numbers. */
+/** One database driver returns int8 and numeric as text, the other as numbers. */
 function plain(row: Record<string, unknown>): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(row).map(([name, value]) => {

@@ -1,11 +1,8 @@
-/** Reads blocks and their receipts from a node, in batches bounded by transaction count. */
-
 import { MIN_RECEIPTS_PER_BLOCK } from '../../adapters/geth/block-receipts.ts';
 import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
 import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from './events.ts';
 
-/** Receipts per request. */
 const RECEIPTS_AT_ONCE = 500;
 
 export function hexOf(number: number): string {
@@ -58,7 +55,6 @@ export class BlockReader {
     return this.#withReceipts(blocks);
   }
 
-  /** Fetches a large block's receipts in one call if the node supports it, and batches all other receipts. */
   async #withReceipts(blocks: readonly RpcBlock[]): Promise<FullBlock[]> {
     const whole = new Map<RpcBlock, RpcReceipt[]>();
     for (const block of blocks.filter(({ transactions }) => transactions.length >= MIN_RECEIPTS_PER_BLOCK)) {
@@ -73,7 +69,6 @@ export class BlockReader {
     }));
   }
 
-  /** @returns the block's hash, or undefined if the node has no such block */
   async hashOf(number: number): Promise<string | undefined> {
     const block = (await this.#chain.call('eth_getBlockByNumber', [hexOf(number), false])) as { hash: string } | null;
     return block?.hash;

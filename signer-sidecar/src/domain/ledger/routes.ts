@@ -1,5 +1,3 @@
-/** REST routes of the ledger: the six reports and rescans. */
-
 import {
   LEDGER_QUERIES,
   type LedgerQueryName,
@@ -42,7 +40,6 @@ const reportSchema = z
   })
   .meta({ id: 'LedgerReport' }) satisfies z.ZodType<LedgerQueryResult>;
 
-/** Scopes for reading reports and for requesting rescans. */
 export const READ_SCOPE = 'ledger:read';
 export const ADMIN_SCOPE = 'ledger:admin';
 

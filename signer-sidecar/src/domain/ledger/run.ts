@@ -1,6 +1,4 @@
-/**
- * Wires up a gateway's ledger: the observer if it has a database, and peer events and metrics regardless.
- */
+/** The observer runs only if the gateway has a database. Peer events and metrics need none. */
 
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';

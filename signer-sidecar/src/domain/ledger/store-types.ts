@@ -1,4 +1,3 @@
-/** Types of the ledger store. */
 import type { Previous } from './events.ts';
 
 export type ScanKind = 'head' | 'fill' | 'rescan';

@@ -1,4 +1,3 @@
-/** Storage of the ledger observer: cursors, lease, monthly partitions and atomic batch writes. */
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { BlockEvents, Previous } from './events.ts';
 import { eventColumns, insert, STORE } from './store-sql.ts';
@@ -14,7 +13,6 @@ export class CursorMovedError extends Error {
   override name = 'CursorMovedError';
 }
 
-/** Thrown when the database holds the ledger of another chain. */
 export class OtherChainError extends Error {
   override name = 'OtherChainError';
 }
@@ -89,7 +87,7 @@ export class LedgerStore {
     });
   }
 
-  /** Queues a rescan of a block range. @returns the scan's ID */
+  /** @returns the scan's ID */
   async requestRescan(from: number, to: number): Promise<number> {
     const [row] = await this.#store.query<{ id: string | number }>(
       `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('rescan', $1, $2) RETURNING id`,
@@ -135,7 +133,7 @@ export class LedgerStore {
     });
   }
 
-  /** Deletes the reorganized blocks from `from` on and moves the scan back there. @returns the deleted rows */
+  /** Deletes the reorganized blocks from `from` on and moves the scan back there. */
   async rewind(scan: Scan, from: number): Promise<RemovedBlocks> {
     return this.#store.transaction(async (queries) => {
       const [before] = await queries.query<BeforeRow>(
@@ -171,13 +169,11 @@ export class LedgerStore {
     });
   }
 
-  /** @returns the stored hash of a block, or undefined if the block is not stored */
   async hashOf(block: number): Promise<string | undefined> {
     const [row] = await this.#store.query<{ hash: string }>('SELECT hash FROM ledger_blocks WHERE block = $1', [block]);
     return row?.hash;
   }
 
-  /** @returns the stored parent hash of a block, or undefined if the block is not stored */
   async parentOf(block: number): Promise<string | undefined> {
     const [row] = await this.#store.query<{ parent: string }>('SELECT parent FROM ledger_blocks WHERE block = $1', [
       block,
@@ -185,7 +181,6 @@ export class LedgerStore {
     return row?.parent;
   }
 
-  /** Stores events that are not derived from blocks, skipping duplicates. */
   async events(events: readonly ObservedEvent[]): Promise<void> {
     if (events.length === 0) return;
     for (const { time } of events) await this.#ensureMonth(Date.parse(time) / 1000);
@@ -219,7 +214,7 @@ export class LedgerStore {
     );
   }
 
-  /** Drops the monthly partitions that ended more than `days` ago. @returns the names of the dropped tables */
+  /** Drops the monthly partitions that ended more than `days` ago, and returns their names. */
   async retain(days: number): Promise<string[]> {
     const rows = await this.#store.query<{ name: string }>(
       `SELECT c.relname AS name FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid JOIN pg_class p ON p.oid = i.inhparent
@@ -284,7 +279,6 @@ function toScan({ id, kind, next_block, last_block, previous }: ScanRow): Scan {
   };
 }
 
-/** Extracts the fields that the next block's events depend on. */
 export function previousOf({ hash, timestamp, sealing }: BlockEvents): Previous {
   return { hash, timestamp, proposer: sealing.proposer, validators: sealing.validators };
 }

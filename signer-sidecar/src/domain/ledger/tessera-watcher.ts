@@ -1,7 +1,4 @@
-/**
- * Reports whether the node's Tessera is up, as events in the log and the database. The Tessera sidecar watches
- * Tessera's peers.
- */
+/** Reports whether the node's Tessera is up. The Tessera sidecar watches Tessera's peers. */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -87,7 +84,7 @@ export class TesseraWatcher {
   }
 }
 
-/** Sends `GET /upcheck` over mutual TLS. Reads the files on each call to pick up renewed certificates. */
+/** Reads the TLS files on each call to pick up renewed certificates. */
 function upcheck({ url, tls }: TesseraConfig): Promise<boolean> {
   return new Promise((resolve) => {
     try {

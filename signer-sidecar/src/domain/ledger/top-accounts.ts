@@ -1,6 +1,4 @@
-/**
- * Counts transactions for a fixed number of accounts and sums up the rest, so new accounts cannot flood the metrics.
- */
+/** Counts transactions for a fixed number of accounts and sums the rest, so new accounts cannot flood the metrics. */
 import type { TransactionKind } from './events.ts';
 
 const OTHER = 'other';
@@ -78,9 +76,7 @@ export class TopAccounts {
     return base + 1;
   }
 
-  /**
-   * Finds a candidate with the lowest estimate. The minimum never decreases, so the search can stop at the last one.
-   */
+  /** The minimum never decreases, so the search can stop at an estimate that equals the previous minimum. */
   #least(): [string, number] {
     let found: [string, number] | undefined;
     for (const entry of this.#estimates) {
@@ -98,7 +94,6 @@ export class TopAccounts {
     return found!;
   }
 
-  /** Yields the count per kind for each tracked account and for `other`. */
   *series(): Generator<{ account: string; kind: TransactionKind; count: number }> {
     for (const [account, counts] of [...this.#counted, [OTHER, this.#other] as const]) {
       for (const kind of ['public', 'private', 'marker'] as const) yield { account, kind, count: counts[kind] };

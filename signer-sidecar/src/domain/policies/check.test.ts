@@ -31,7 +31,6 @@ function verdict(policies: Input[], intent: Intent, caller = alice as { identity
   return checkPolicies(snapshot, caller as never, account, intent, now);
 }
 
-/** Returns the refusing rule, or `allowed`. */
 function outcome(policies: Input[], intent: Intent, caller?: { identity: object }, now?: Date): string {
   const result = verdict(policies, intent, caller, now);
   return result.kind === 'allowed' ? 'allowed' : result.refusals[0]!.rule;

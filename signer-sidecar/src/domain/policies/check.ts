@@ -1,6 +1,5 @@
 /**
- * Decides whether policies allow a signing request, given a policy snapshot and the time. Daily limits are not decided
- * here: they are returned as budgets, which spending.ts charges during nonce allocation.
+ * Daily limits are not decided here: they are returned as budgets, which spending.ts charges during nonce allocation.
  */
 
 import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
@@ -9,10 +8,8 @@ import type { Caller } from '../../base/caller.ts';
 import { GROUPS_OMITTED } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 
-/** The caller's attributes that policies match on. */
 export type PolicyCaller = { identity: Pick<Caller['identity'], 'issuer' | 'subject' | 'roles' | 'groupsOmitted'> };
 
-/** A daily spending limit. */
 export interface Budget {
   policy: string;
   rule: 'maxValuePerDay' | 'maxValuePerUserAndDay';
@@ -31,7 +28,6 @@ export interface Permit {
   budgets: readonly Budget[];
 }
 
-/** The reason that one policy refuses the request. */
 export interface Refusal {
   /** Absent if no policy applies to the caller. */
   policy?: string | undefined;
@@ -106,7 +102,7 @@ function refusalOf({ name }: CompiledPolicy, { rule, message }: Denial): Refusal
   };
 }
 
-/** Checks one rule of a policy. Returns undefined if the rule passes. */
+/** Returns undefined if the rule passes. */
 type PolicyRule = (policy: CompiledPolicy, intent: Intent, time: LocalTime) => Denial | undefined;
 
 const methods: PolicyRule = ({ methods: allowed }, { method }) =>

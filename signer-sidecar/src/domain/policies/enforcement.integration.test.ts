@@ -1,5 +1,3 @@
-/** Tests policy enforcement for every signing method, and across two gateways with one database. */
-
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { pino } from 'pino';
@@ -321,7 +319,7 @@ describe.skipIf(postgresBinaries() === undefined)('two gateways with one Postgre
     await postgres?.stop();
   });
 
-  test('spend exactly up to the shared daily limit under concurrent requests', async () => {
+  test('two gateways together spend exactly the daily limit under concurrent requests', async () => {
     use({
       name: 'daily',
       everyone: true,

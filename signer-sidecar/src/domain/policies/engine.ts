@@ -1,5 +1,3 @@
-/** Checks each signing request against the current policies. */
-
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { DeclaredAccounts } from '@quorum-operator/common/policies/document.ts';
 import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';

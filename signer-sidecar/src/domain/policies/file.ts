@@ -22,7 +22,7 @@ export class PolicyFile {
   #error: string | undefined;
   #failures = 0;
 
-  /** Loads the file immediately. A missing or invalid file is reported by `status`. */
+  /** A missing or invalid file is reported by `status`. */
   constructor(file: string, log: Logger, pollMs = 5_000) {
     this.#file = file;
     this.#log = log;
@@ -65,7 +65,6 @@ export class PolicyFile {
     return this.#failures;
   }
 
-  /** Reloads the policies if the file has changed. */
   check(): void {
     try {
       const { policies, accounts } = read(this.#file);

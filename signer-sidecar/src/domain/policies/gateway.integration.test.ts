@@ -1,4 +1,3 @@
-/** Tests policy reloads at a running gateway, from the mounted file to HTTPS refusals, status and metrics. */
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

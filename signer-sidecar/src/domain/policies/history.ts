@@ -1,13 +1,9 @@
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PolicyFile } from './file.ts';
 
-/** Interval of the check for changed policies. */
 const POLL_MS = 5_000;
 
-/**
- * Stores every policy list that was in effect in table `policies`, so that the rules named in audit entries can be
- * looked up.
- */
+/** Stores every policy list that was in effect, so that the rules named in audit entries can be looked up. */
 export class PolicyHistory {
   readonly #queries: Queries;
   readonly #organization: string;
@@ -21,7 +17,6 @@ export class PolicyHistory {
     this.#file = file;
   }
 
-  /** Polls until `stop`. Failures are retried on the next poll. */
   start(): void {
     this.#timer = setInterval(() => void this.record().catch(() => undefined), POLL_MS).unref();
   }
@@ -30,7 +25,7 @@ export class PolicyHistory {
     clearInterval(this.#timer);
   }
 
-  /** Stores the current policies if they changed since the last call. @throws StoreUnavailableError */
+  /** @throws StoreUnavailableError */
   async record(): Promise<void> {
     const now = this.#file.snapshot();
     if (now === undefined || now.hash === this.#kept) return;

@@ -31,9 +31,7 @@ export class DaySpending {
   }
 
   /**
-   * Charges `value` to the first permit whose budgets cover it.
-   * @param id the transaction's ID
-   * @returns the permit's rule
+   * Charges `value` for transaction `id` to the first permit whose budgets cover it, and returns that permit's rule.
    * @throws RpcError that names the policy and the amount spent
    */
   async charge(id: string, permits: readonly Permit[], value: bigint): Promise<string> {
@@ -101,7 +99,7 @@ export class DaySpending {
     await this.#forget(keys[0]![1]);
   }
 
-  /** Deletes old totals, at most once an hour. @param today yyyy-mm-dd */
+  /** Deletes old totals, at most once an hour. `today` is yyyy-mm-dd. */
   async #forget(today: string): Promise<void> {
     if (performance.now() - forgotAt < FORGET_MS) return;
     forgotAt = performance.now();

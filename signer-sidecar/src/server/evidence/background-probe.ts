@@ -1,12 +1,8 @@
-/** Interval between runs after a good result. */
 const EVERY_MS = 300_000;
 /** Shorter interval after a bad result, which may stem from a component that was still starting. */
 const RETRY_MS = 25_000;
 
-/**
- * Runs a probe in the background every few minutes, for probes that are expensive or noisy on another server. Callers
- * get the previous result and never wait.
- */
+/** For probes that are expensive, or noisy on another server. Callers get the previous result and never wait. */
 export class BackgroundProbe<T> {
   readonly #work: () => Promise<T>;
   readonly #isGood: (found: T) => boolean;

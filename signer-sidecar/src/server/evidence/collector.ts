@@ -26,7 +26,6 @@ export interface CollectorParts {
   readonly selfTests?: ((all: boolean) => Promise<SelfTests>) | undefined;
 }
 
-/** Time for which collected evidence is reused. */
 const FRESH_MS = 8_000;
 
 /** Collects this pod's evidence for the security checklist. Concurrent callers share one collection. */

@@ -65,7 +65,6 @@ function tryStartup({ host, port, name, user }: DatabaseTarget, tls: boolean): P
   });
 }
 
-/** Classifies the server's first message: admitted, a password request, or an error. */
 function classifyResponse(bytes: Buffer): DatabaseLoginResult {
   const type = bytes.toString('latin1', 0, 1);
   if (type === 'R') return { outcome: bytes.length >= 9 && bytes.readInt32BE(5) === 0 ? 'admitted' : 'asksPassword' };

@@ -39,7 +39,6 @@ let pki: TestPki;
 let chain: TestChain;
 let store: EmbeddedStore;
 let gateway: RunningGateway;
-/** A retired account. */
 const OLD = { name: 'old', address: `0x${'0d'.repeat(20)}`, keyId: '02' };
 
 beforeAll(async () => {
@@ -199,7 +198,7 @@ describe('gateway evidence', () => {
 describe('self-tests', () => {
   const chainWithout = { call: async () => '0x0', batch: async () => [] } as never;
 
-  it('write the audit entry that their digests derive from before signing, and sign nothing without it', async () => {
+  it('self-tests write the audit entry that their digests derive from before signing, and sign nothing without it', async () => {
     const own = new EmbeddedStore('memory://', log);
     await own.whenReady();
     const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
@@ -224,7 +223,7 @@ describe('self-tests', () => {
     await own.close();
   });
 
-  it('find the canary in idempotency keys, transactions and audit entries', async () => {
+  it('self-tests find the canary in idempotency keys, transactions and audit entries', async () => {
     const own = new EmbeddedStore('memory://', log);
     await own.whenReady();
     const audit = new AuditLog({ store: own, node: 'alpha-member', organization: 'alpha' });
@@ -277,7 +276,7 @@ describe('failing self-tests', () => {
     batch: async () => [],
   };
 
-  it('report a stored canary, an unenforced funds check and a high s value', async () => {
+  it('self-tests report a stored canary, an unenforced funds check and a high s value', async () => {
     const tests = await runSelfTests({
       organization: 'alpha',
       queries: { query: async (sql: string) => (sql.includes('position(') ? [{ count: '1' }] : []) } as never,
@@ -291,7 +290,7 @@ describe('failing self-tests', () => {
     expect([tests.passwords?.ok, tests.funds?.ok, tests.lowS?.ok]).toEqual([false, false, false]);
   });
 
-  it('report a failed password check when the database is down', async () => {
+  it('self-tests report a failed password check when the database is down', async () => {
     const broken = { query: () => Promise.reject(new Error('down')) } as never;
     const tests = await runSelfTests({
       organization: 'alpha',
@@ -306,7 +305,7 @@ describe('failing self-tests', () => {
 });
 
 describe('misconfigured listeners', () => {
-  it('are reported for serving plaintext or accepting a client without a certificate', async () => {
+  it('reports a listener that serves plaintext or accepts a client without a certificate', async () => {
     const plain: Server = createServer((socket) => socket.on('error', () => undefined).end('HTTP/1.1 200 OK\r\n\r\n'));
     const files = readTlsFiles(pki.tls);
     const lax = createTls({ cert: files.cert, key: files.key }, (socket) =>
@@ -348,7 +347,7 @@ describe('reach', () => {
 });
 
 describe('/proc parsers', () => {
-  it('parse IPv4 and IPv6 listening sockets', () => {
+  it('parses IPv4 and IPv6 listening sockets', () => {
     const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 0100007F:2161 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10001        0 1 1 0
    1: 00000000:20FB 00000000:0000 0A 00000000:00000000 00:00000000 00000000 10003        0 2 1 0
@@ -367,7 +366,7 @@ describe('/proc parsers', () => {
     expect(listeningSockets('/nowhere')).toBeUndefined();
   });
 
-  it('detect a read-only root file system', () => {
+  it('detects a read-only root file system', () => {
     expect(parseReadOnlyRoot('21 1 0:1 / / ro,relatime - overlay overlay rw\n22 21 0:2 / /tmp rw - tmpfs t rw\n')).toBe(
       true,
     );

@@ -17,7 +17,6 @@ export interface GatewayTarget {
   readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
   /** Returns the current issuers, if they can differ from those in the configuration. */
   readonly issuers?: () => GatewayConfig['issuers'];
-  /** Returns the port of the users' listener. */
   readonly port: () => number;
   readonly tls: () => OwnTls;
   /** geth on loopback. */
@@ -87,7 +86,7 @@ function tokenOf({ tokenLabel, tokenSerial }: SignerConfig['hsm']): TokenEvidenc
   return { label: tokenLabel, serial: tokenSerial };
 }
 
-/** Extracts the chain configuration. GoQuorum includes it per protocol, and the protocols depend on the consensus. */
+/** GoQuorum reports the chain configuration per protocol, and the protocols depend on the consensus. */
 function configurationOf(nodeInfo: unknown): object | undefined {
   const { protocols } = (nodeInfo ?? {}) as { protocols?: Record<string, { config?: unknown } | undefined> };
   const config = protocols?.istanbul?.config ?? protocols?.eth?.config;
@@ -121,7 +120,6 @@ export async function probeBurst({ port, tls }: GatewayTarget, atOnce = 90): Pro
   };
 }
 let burstNumber = 0;
-/** Maximum waves of concurrent calls per burst. */
 const MAX_WAVES = 5;
 
 interface Call {

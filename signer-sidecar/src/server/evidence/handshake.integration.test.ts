@@ -44,7 +44,7 @@ test("reports a refusal and the server's certificate for a port that trusts anot
   });
 });
 
-test("reports acceptance if that port trusts the organization's CA after all", async () => {
+test("reports acceptance for a port that should trust another CA but trusts the organization's", async () => {
   const found = await tried(pem(pki.tls.organizationCaFile));
   expect(found.withCertificate).toMatchObject({ outcome: 'accepted', trusted: true });
 });

@@ -12,7 +12,6 @@ import { parseBundle } from '../../base/certificates.ts';
 const TIMEOUT_MS = 4_000;
 const REQUEST = 'GET / HTTP/1.1\r\nhost: checklist\r\nconnection: close\r\n\r\n';
 
-/** A TLS port of the pod to probe. */
 export interface ListenerTarget {
   readonly name: string;
   readonly port: number;
@@ -30,7 +29,6 @@ export interface OwnTls {
   readonly organizationCa: string;
 }
 
-/** Probes one port with and without a client certificate, with an old TLS version, and without TLS. */
 export async function probeListener(
   { name, port, mutual, foreign = false, host = '127.0.0.1' }: ListenerTarget,
   own: OwnTls,
@@ -67,8 +65,8 @@ export async function probeUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'
 }
 
 /**
- * Tries one TLS connection. Only a response counts as accepted, because with TLS 1.3 a client learns after the
- * handshake that its certificate was rejected.
+ * Only a response counts as accepted: with TLS 1.3, a client learns after the handshake that its certificate was
+ * rejected.
  */
 export function handshake(
   to: { readonly host: string; readonly port: number },

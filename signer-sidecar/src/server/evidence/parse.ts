@@ -1,6 +1,5 @@
 import type { Capabilities, Ids, Limit, SeccompMode } from '@quorum-operator/common/contracts/evidence.ts';
 
-/** The fields of `/proc/<pid>/status` that evidence needs. */
 export interface ProcessStatus {
   readonly uid: Ids;
   readonly gid: Ids;
@@ -13,10 +12,7 @@ export interface ProcessStatus {
 
 const SECCOMP: Record<string, SeccompMode> = { '0': 'disabled', '1': 'strict', '2': 'filter' };
 
-/**
- * Parses `/proc/<pid>/status`.
- * @throws Error when a line that every kernel writes is missing
- */
+/** @throws Error when `/proc/<pid>/status` lacks a line that every kernel writes */
 export function parseStatus(text: string): ProcessStatus {
   const fields = new Map<string, string>();
   for (const line of text.split('\n')) {
@@ -51,7 +47,7 @@ function ids(text: string): Ids {
   return { real: real!, effective: effective!, saved: saved!, filesystem };
 }
 
-/** Parses `Max core file size` in `/proc/<pid>/limits`. Returns undefined if the line is missing. */
+/** Parses `/proc/<pid>/limits`. */
 export function parseCoreLimit(text: string): { soft: Limit; hard: Limit } | undefined {
   const found = /^Max core file size\s+(\S+)\s+(\S+)/m.exec(text);
   return found === null ? undefined : { soft: limit(found[1]!), hard: limit(found[2]!) };

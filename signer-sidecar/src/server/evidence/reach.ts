@@ -5,9 +5,7 @@ import { z } from 'zod';
 /** Below the operator's request timeout. */
 const TIMEOUT_MS = 2_000;
 
-/**
- * Body of `POST /reach`. Only IP addresses are allowed, so that a DNS failure cannot be mistaken for a NetworkPolicy.
- */
+/** Body of `POST /reach`. IP addresses only, so that a DNS failure cannot be mistaken for a NetworkPolicy. */
 export const reachRequest = z.strictObject({
   targets: z.array(z.strictObject({ address: z.union([z.ipv4(), z.ipv6()]), port: z.int().min(1).max(65535) })).max(16),
 });

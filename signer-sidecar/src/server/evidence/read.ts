@@ -15,9 +15,7 @@ const PAUSE = 1;
 const MAX_OTHERS = 20;
 
 export interface EvidenceSources {
-  /** Path of `/proc`. Tests override it. */
   readonly proc: string;
-  /** Path of `/`. Tests override it. */
   readonly root: string;
   readonly now: () => Date;
 }
@@ -101,13 +99,11 @@ function readProcess(proc: string, pid: number, container: string): ProcessEvide
   };
 }
 
-/** Returns whether a process's root is mounted read-only, or nothing if mountinfo does not show it. */
 function rootOf(mounts: string | undefined): { readOnlyRoot?: boolean } {
   const readOnlyRoot = mounts === undefined ? undefined : parseReadOnlyRoot(mounts);
   return readOnlyRoot === undefined ? {} : { readOnlyRoot };
 }
 
-/** Tests the root file system by trying to create a file in it. */
 function readOwn(root: string): OwnEvidence {
   const probe = join(root, `.read-only-probe-${process.pid}`);
   let readOnlyRoot = false;
@@ -130,7 +126,6 @@ function access(attempt: () => void): Access {
   }
 }
 
-/** Returns the file's text, or undefined if it is missing or unreadable. */
 function read(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');

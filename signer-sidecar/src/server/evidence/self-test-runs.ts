@@ -1,6 +1,5 @@
 import type { SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 
-/** Interval between full runs. */
 const EVERY_MS = 300_000;
 /** Interval between quick runs, which cost a few queries and detect changes in the database or the node. */
 const QUICK_MS = 15_000;
@@ -14,10 +13,8 @@ export class SelfTestRuns {
   #tests: SelfTests | undefined;
   #endedAt = Number.NEGATIVE_INFINITY;
   #quickAt = Number.NEGATIVE_INFINITY;
-  /** Start time of the current run. */
   #startedAt: number | undefined;
 
-  /** @param run runs all self-tests, or only the quick ones */
   constructor(run: (all: boolean) => Promise<SelfTests>, now: () => number = () => performance.now()) {
     this.#run = run;
     this.#now = now;

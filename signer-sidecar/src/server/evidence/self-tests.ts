@@ -94,9 +94,7 @@ async function runSelfTest(test: () => Promise<SelfTest>): Promise<SelfTest> {
   }
 }
 
-/**
- * Seals a dummy PIN under the canary password, checks that neither is stored in plaintext, and tries a wrong password.
- */
+/** Seals a dummy PIN under the canary password, checks that neither is in plaintext, and tries a wrong password. */
 async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; userSecrets: SelfTest }> {
   const { organization } = parts;
   const password = CANARY;
@@ -134,7 +132,6 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
   return { passwords, userSecrets };
 }
 
-/** Searches the database, log and files for the canary password that the evidence probes send. */
 async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
   const rows = await rowsWith(queries, CANARY, audit.node);
   const lines = written?.log.leaks ?? 0;
@@ -143,7 +140,7 @@ async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts)
   return { ok: rows + lines + files === 0, shown };
 }
 
-/** Counts the files that contain `text`. The root file system is read-only, so the gateway can write only here. */
+/** The root file system is read-only, so the gateway can write only to `folder`. */
 async function filesWith(folder: string, text: string): Promise<number> {
   const entries = await readdir(folder, { withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).slice(0, MAX_FILES);
@@ -161,10 +158,7 @@ async function filesWith(folder: string, text: string): Promise<number> {
   return found.filter(Boolean).length;
 }
 
-/**
- * Counts the database rows that contain `text`.
- * @param node only this gateway's audit chains are searched; other gateways search their own
- */
+/** Searches only the audit chains of `node`. Other gateways search their own. */
 async function rowsWith(queries: Queries, text: string, node: string): Promise<number> {
   const count = async (lines: string, ...more: string[]) => {
     const [row] = await queries.query<{ count: string }>(
@@ -188,7 +182,6 @@ function throwsTampered(open: () => unknown): boolean {
   }
 }
 
-/** Checks that the funds check rejects a transfer from a random, empty account. */
 async function fundsAreChecked({ queries, chain }: SelfTestParts): Promise<SelfTest> {
   const address = `0x${randomBytes(20).toString('hex')}`;
   try {

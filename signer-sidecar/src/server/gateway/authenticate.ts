@@ -38,7 +38,6 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
   backup: new Scopes([]),
 };
 
-/** A rate limiter and the key to charge. */
 type Allowance = [limiter: RateLimiter, key: string];
 
 /** The credentials in a request. With neither, the connection's certificate is used. */
@@ -60,9 +59,7 @@ export class Authenticator {
    */
   readonly #unverified = new RateLimiter({ perSecond: 20, burst: 60 });
   readonly #plausible = new RateLimiter({ perSecond: 20, burst: 60 });
-  /**
-   * Per-user allowance for previously verified users, whose names a flood would have to know. Small, as they add up.
-   */
+  /** Per-user allowance for users verified before, whose names a flood would have to know. Small, as they add up. */
   readonly #returning = new RateLimiter({ perSecond: 0.2, burst: 5 });
   readonly #certificates = new WeakMap<object, Identity>();
 

@@ -61,14 +61,12 @@ export class Bans {
     this.#admittedTotal = new RateLimiter({ perSecond: ADMITTED_PER_SECOND.total, burst: 1, now });
   }
 
-  /** Records a successful authentication from this address, and lifts any ban. */
   authenticated(address: string): void {
     const state = this.#stateOf(address);
     state.goodAt = this.#now();
     if (state.bannedUntil > state.goodAt) state.bannedUntil = state.goodAt;
   }
 
-  /** Records a request from this address that was refused by a rate limit. */
   refused(address: string): void {
     const { refusals, windowMs, spareMs } = this.#options;
     const now = this.#now();
@@ -94,7 +92,6 @@ export class Bans {
     return state !== undefined && state.bannedUntil > this.#now();
   }
 
-  /** Whether to drop a new connection from this address. */
   drops(address: string): boolean {
     if (!this.isBanned(address)) return false;
     const key = addressKey(address);
@@ -104,7 +101,6 @@ export class Bans {
     return true;
   }
 
-  /** Returns the number of currently banned addresses. */
   count(): number {
     const now = this.#now();
     let count = 0;

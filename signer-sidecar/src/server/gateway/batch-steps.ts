@@ -1,4 +1,3 @@
-/** Decides the order in which the calls of a batch run. */
 import type { ParsedBody, RpcCall } from '../../base/jsonrpc.ts';
 
 /** A batch call that passed authorization. */
@@ -10,7 +9,6 @@ export interface Admitted {
 
 const SENDS = new Set(['eth_sendTransaction', 'eth_sendRawTransaction', 'eth_sendRawPrivateTransaction']);
 
-/** Whether a request can send a transaction. */
 export function hasSend({ calls }: ParsedBody): boolean {
   return calls.some((call) => 'method' in call && SENDS.has(call.method));
 }

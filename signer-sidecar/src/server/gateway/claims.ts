@@ -1,4 +1,3 @@
-/** Turns the claims of a verified token into a user with scopes and roles, by the rules of its issuer. */
 import type { TokenRules } from '@quorum-operator/common/api/token-rules.ts';
 import { badToken } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';

@@ -1,4 +1,4 @@
-/** The shapes of JSON-RPC responses: the gateway's own at `/`, geth's at `/geth` (ADR 0038). Pure. */
+/** The shapes of JSON-RPC responses: the gateway's own at `/`, geth's at `/geth` (ADR 0038). */
 import { messageWithAdvice } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { keccak256, Transaction, toQuantity } from 'ethers';
 import type { ErrorData, RpcError } from '../../base/errors.ts';
@@ -11,7 +11,6 @@ type ErrorMember = Extract<RpcResponse, { error: unknown }>['error'];
 /** Reasons whose error message is geth's own. Clients compare these messages, sometimes for equality. */
 const WORDED_BY_NODE = new Set(['node', 'rejected', 'filter_not_found', 'trace_timeout']);
 
-/** @param method the call's method, if it had one */
 export function inDialect(dialect: Dialect | undefined, response: RpcResponse, method?: string): RpcResponse {
   if (dialect !== 'geth') return response;
   if ('error' in response) return { ...response, error: gethError(response.error) };
@@ -23,10 +22,7 @@ export function isErrorText(text: string): boolean {
   return /"(result|error)"\s*:/.exec(text)?.[1] === 'error';
 }
 
-/**
- * Returns the HTTP status of a refused request. geth returns 200 for any readable request, and some clients discard the
- * body of a 400.
- */
+/** geth returns 200 for any readable request, and some clients discard the body of a 400. */
 export function refusalStatus(dialect: Dialect | undefined, { httpStatus, data }: RpcError): number {
   return dialect === 'geth' && httpStatus === 400 && data.reason !== 'http' ? 200 : httpStatus;
 }

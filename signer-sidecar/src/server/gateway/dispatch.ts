@@ -1,7 +1,4 @@
-/**
- * Dispatches parsed JSON-RPC calls from HTTP and WebSocket: refuses them, handles them locally or forwards them to
- * geth.
- */
+/** Refuses JSON-RPC calls from HTTP and WebSocket, handles them locally, or forwards them to geth. */
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
@@ -47,13 +44,11 @@ import { type Admitted, stepsOf } from './batch-steps.ts';
 import { type Dialect, inDialect, isErrorText } from './dialect.ts';
 import { ExplainedCalls } from './explained-calls.ts';
 
-/** The caller of a JSON-RPC request, with its connection's state. */
 export interface RpcCaller extends Omit<Caller, 'rules'> {
   /** Response format. Defaults to the gateway's own. */
   dialect?: Dialect | undefined;
   /** The caller's WebSocket subscriptions. `toParty` is given for a subscription that needs a node with the private state. */
   subscriptions?: { call(call: RpcCall, toParty?: () => WebSocket): Promise<RpcResponse> } | undefined;
-  /** The filters created over the caller's WebSocket. */
   filters?: SocketFilters | undefined;
 }
 
@@ -77,7 +72,10 @@ const PARTS_BYTES = 1024 * 1024;
 /** Served from Tessera, outside the response budget, so a batch's payloads are fetched and charged one by one. */
 const PAYLOAD_METHOD = 'eth_getQuorumPayload';
 
-/** Charges a result that was not charged while it was read. @throws RpcError */
+/**
+ * Charges a result that was not charged while it was read.
+ * @throws RpcError
+ */
 function chargeResult(result: unknown, budget: ResponseBudget): unknown {
   budget.keep(JSON.stringify(result ?? null).length);
   return result;
@@ -130,7 +128,7 @@ export class Dispatcher {
     return identity.isNode ? undefined : new SocketFilters(this.#filters, identity);
   }
 
-  /** Handles a single call or a batch. Never rejects. */
+  /** Never rejects. */
   async dispatch(parsed: ParsedBody, caller: RpcCaller, budget: ResponseBudget): Promise<HttpResponse> {
     const { body, ...answer } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
@@ -221,17 +219,17 @@ export class Dispatcher {
     }
   }
 
-  /**
-   * Skips calls that another gateway has already checked. @throws RpcError for a public transaction to a private
-   * contract
-   */
+  /** Refuses a public transaction to a private contract. Skips calls that another gateway has already checked. */
   async #checkRaw({ method, params }: RpcCall, { identity }: RpcCaller): Promise<void> {
     if (method !== 'eth_sendRawTransaction' || identity.isNode || this.#state.tesseras().length === 0) return;
     const call = publicCallOf(params);
     if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
   }
 
-  /** Authorizes a call and decides where it is handled. @throws RpcError if it is refused */
+  /**
+   * Authorizes a call and decides where it is handled.
+   * @throws RpcError if it is refused
+   */
   #admit(call: RpcCall, { identity, subscriptions }: RpcCaller): 'passed' | 'here' {
     const kind = methodKind(call.method);
     if (kind.kind === 'refused') throw kind.error;

@@ -10,7 +10,6 @@ import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Timings of a drain, in milliseconds. */
 export interface DrainTimes {
   /** The handover lasts at least this long, so that the pod's endpoint is removed everywhere. */
   readonly minMs: number;
@@ -70,7 +69,6 @@ export class Drain {
     });
   }
 
-  /** True once the listener is closed. */
   get closed(): boolean {
     return this.#closed;
   }
@@ -80,7 +78,6 @@ export class Drain {
     return this.#stopWaiting.signal;
   }
 
-  /** Marks a connection as coming from another gateway. */
   fromGateway(socket: Socket): void {
     this.#gateways.add(socket);
   }

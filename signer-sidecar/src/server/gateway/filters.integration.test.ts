@@ -1,4 +1,4 @@
-/** Tests a gateway without a signer: events in ethers and viem, WebSocket filters, and the /geth path. */
+/** The gateway in these tests has no signer. */
 import { once } from 'node:events';
 import { Contract, id, Wallet } from 'ethers';
 import { pino } from 'pino';

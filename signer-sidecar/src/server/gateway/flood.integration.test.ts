@@ -1,4 +1,3 @@
-/** Tests that a flood from one address does not lock out authenticated clients. */
 import { Agent, request } from 'node:https';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -14,7 +13,7 @@ const realNow = performance.now.bind(performance);
 let aheadMs = 0;
 let stoppedAt: number | undefined;
 
-/** Freezes the gateway's monotonic clock until the test ends. @returns a function that advances it by milliseconds */
+/** Freezes the gateway's monotonic clock until the test ends. Returns a function that advances it. */
 function stopClock(): (ms: number) => void {
   stoppedAt = Math.ceil(performance.now());
   onTestFinished(() => {
@@ -37,7 +36,6 @@ afterAll(async () => {
   vi.restoreAllMocks();
 });
 
-/** Sends one request and returns its HTTP status, or `dropped`. */
 function send(localAddress: string, token?: string, agent?: Agent): Promise<number | 'dropped'> {
   return new Promise((resolve) => {
     const outgoing = request(

@@ -15,7 +15,6 @@ import type { Identity } from '../../base/identity.ts';
 import { TokenVerifier } from './tokens.ts';
 
 export interface FollowOptions {
-  /** Polling interval for the file. */
   pollMs: number;
   /** Time that tokens wait for a key, counted from the first token that named it. */
   waitMs: number;
@@ -68,7 +67,7 @@ export class FollowedIssuers extends TokenVerifier {
     return { version: this.#version, wanted };
   }
 
-  /** Reloads the file. If it is missing or invalid, the current issuers stay in effect. */
+  /** If the file is missing or invalid, the current issuers stay in effect. */
   reload(): void {
     const text = this.#file === undefined ? undefined : readIfPresent(this.#file);
     if (text === undefined || issuersVersion(text) === this.#version) return;

@@ -1,6 +1,6 @@
 /**
- * Fuzzes a gateway over TLS. Bad input must get a clean, timely error and never a signature. The environment variables
- * CASES (default 10,000) and SEED select the cases.
+ * Bad input must get a clean, timely error and never a signature. The environment variables CASES and SEED select the
+ * cases.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
@@ -128,8 +128,6 @@ const transfer = () =>
     { amount: '0', receiver: `0x${'11'.repeat(20)}` },
     { path: '/v1/transfers', token: good },
   );
-
-// --- Sending
 
 interface Case {
   name: string;
@@ -267,8 +265,6 @@ async function expectNothingSigned(): Promise<void> {
 const shown = ({ method, path, headers, body }: Case) =>
   JSON.stringify({ method, path, headers, body: body?.toString().slice(0, 400) }).slice(0, 800);
 
-// --- Invalid input
-
 const account = () => hsm.account.address;
 const to = `0x${'11'.repeat(20)}`;
 
@@ -313,7 +309,6 @@ const isGood = (field: string, value: unknown) =>
   ((value === '0x' || value === '') && (field === 'data' || field === 'input')) ||
   (value === '0x00' && field === 'type');
 
-/** A transaction with one invalid field. */
 const wrongTransaction: fc.Arbitrary<unknown> = fc
   .record({
     field: fc.constantFrom(
@@ -403,7 +398,6 @@ const signingCall: fc.Arbitrary<{ method: string; params: unknown }> = fc
 
 const call = signingCall.map(({ method, params }) => rpc(method, params));
 
-/** Calls with an invalid JSON-RPC envelope. */
 const wrongCall: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom('jsonrpc', 'id', 'method').chain((field) =>
     fc.constantFrom<unknown>(null, 1.5, {}, [], true, undefined, '', 'x'.repeat(300)).map((value) => ({
@@ -695,8 +689,6 @@ const credentialCase: fc.Arbitrary<Case> = fc.oneof(
   },
 );
 
-// --- Tokens
-
 type BadToken = { name: string; token: string | null; headers?: Case['headers'] };
 
 /** Returns generators of invalid tokens. Each round produces a distinct token. */
@@ -743,7 +735,9 @@ async function badTokenMakers(): Promise<((round: number) => Promise<BadToken>)[
     named("another organization's audience", (round) =>
       make('alice', 'rpc://eth_*', { aud: `quorum-operator:demo:bravo${round || ''}` }),
     ),
-    named('an audience that begins like ours', (round) => make('alice', 'rpc://eth_*', { aud: `${AUDIENCE}${round}` })),
+    named('an audience that extends the expected one', (round) =>
+      make('alice', 'rpc://eth_*', { aud: `${AUDIENCE}${round}` }),
+    ),
     named('no audience', (round) => make('alice', 'rpc://eth_*', { aud: undefined, jti: round })),
     named('no subject', (round) => make('', 'rpc://eth_*', { sub: undefined, jti: round })),
     named('an empty subject', (round) => make('', 'rpc://eth_*', { jti: round })),
@@ -817,8 +811,6 @@ async function badTokens(count: number): Promise<BadToken[]> {
   );
 }
 
-// --- Test cases
-
 const share = (part: number) => Math.round(CASES * part);
 const sample = <T>(arbitrary: fc.Arbitrary<T>, part: number, seed: number) =>
   fc.sample(arbitrary, { numRuns: share(part), seed: SEED + seed });
@@ -890,7 +882,7 @@ describe(`${CASES} cases of bad input`, () => {
 
   test('refuses invalid WebSocket messages', () => frames(sample(frameCase, 0.18, 3)));
 
-  test('has signed and sent nothing, and still signs valid requests', async () => {
+  test('signs and sends nothing for the bad input, and still signs valid requests', async () => {
     await expectNothingSigned();
     expect(sent).toEqual([]);
     await signsOnce();

@@ -197,7 +197,7 @@ describe('authentication and authorization', () => {
     ['node', { eth_blockNumber: 200, eth_sendTransaction: 403 }],
     ['monitoring', { eth_blockNumber: 200, eth_sendRawTransaction: 403 }],
     ['tessera', { eth_blockNumber: 403, eth_accounts: 403 }],
-  ])('gives a certificate with the role %s the statuses %j', async (role, expected) => {
+  ])('answers a certificate with the role %s with the statuses %j', async (role, expected) => {
     const client = await pki.issue(pki.organization, nodeUri(role));
     for (const [method, status] of Object.entries(expected)) {
       expect((await send(rpc(method), { client })).status).toBe(status);
@@ -333,7 +333,7 @@ describe('limits', () => {
     [{ headers: { 'content-type': 'text/plain' } }, 415],
     [{ headers: { 'content-encoding': 'gzip' } }, 415],
     [{ headers: { 'idempotency-key': 'two words' } }, 400],
-  ])('answers a request with %j with status %i', async (options, status) => {
+  ])('refuses the request options %j with status %i', async (options, status) => {
     expect((await send(rpc('eth_chainId'), { token: good, ...options })).status).toBe(status);
   });
 

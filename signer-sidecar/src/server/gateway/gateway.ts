@@ -64,7 +64,6 @@ export interface GatewayParts {
   drainTimes: DrainTimes;
 }
 
-/** Builds the TLS options that the listeners share, at startup and on reload. */
 export function tlsOptions(files: TlsFiles) {
   return {
     cert: files.cert,
@@ -146,7 +145,7 @@ export class Gateway {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Applies the certificate and CAs to new connections. Throws if the files do not match each other. */
+  /** Applies to new connections only. Throws if the files do not match each other. */
   reload(files: TlsFiles): void {
     this.#server.setSecureContext(tlsOptions(files));
   }
@@ -378,7 +377,6 @@ export class Gateway {
     return this.#drain.handOver(minMs);
   }
 
-  /** Moves clients to other gateways, finishes what is in flight, and closes. */
   async drain(): Promise<void> {
     await this.#drain.close({
       end: () => {
@@ -395,7 +393,7 @@ function limitKey(identity: Identity): string | undefined {
   return identity.isNode ? undefined : identityKey(identity);
 }
 
-/** Takes a slot. @throws RpcError if all slots are taken, or `user` has reached their share */
+/** @throws RpcError if all slots are taken, or `user` has reached their share */
 function enter(slots: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
   if (slots.enter(user)) return;
   throw slots.count < slots.limit ? overShare(what, slots.limit) : overloaded(slots.limit);

@@ -1,7 +1,4 @@
-/**
- * Tests the gateway's memory budget and WebSocket limits. e2e/src/goquorum/gateway-memory measures the process under
- * load.
- */
+/** e2e/src/goquorum/gateway-memory measures the process under load. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -193,7 +190,7 @@ describe('subscription events', () => {
     return { ...client, id: id as string };
   }
 
-  test('are delivered after a 24 MiB response, and the WebSocket stays open', async () => {
+  test('delivers subscription events after a 24 MiB response, and keeps the WebSocket open', async () => {
     const { socket, exchange, next, id } = await subscriber();
     socket.pause();
     socket.send(JSON.stringify(logs(24 * MIB)));
@@ -207,7 +204,7 @@ describe('subscription events', () => {
     expect(outcomes(await exchange(send))).toEqual(['ok']);
   });
 
-  test('close the WebSocket above 32 MiB unread, after the response to a pending send', async () => {
+  test('closes the WebSocket above 32 MiB of unread events, after the response to a pending send', async () => {
     const { socket, next, id } = await subscriber();
     const gate = Promise.withResolvers<void>();
     [node.gate, node.held] = [gate.promise, 0];

@@ -1,4 +1,3 @@
-/** Generates the OpenAPI 3.1 document from the REST routes and their schemas. */
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
@@ -140,7 +139,6 @@ function operation(definition: RestRoute, components: Components, problem: Json)
 
 const jsonContent = (schema: Json) => ({ content: { 'application/json': { schema } } });
 
-/** Adds descriptions from `fields` to the properties of an object's JSON Schema that have none. */
 function described(schema: Json, fields: Record<string, string>): Json {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties as Record<string, Json>).map(([name, property]) => [
@@ -150,7 +148,6 @@ function described(schema: Json, fields: Record<string, string>): Json {
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 
-/** Converts each property of an object's JSON Schema to a parameter. */
 function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Json[] {
   const { properties = {}, required = [] } = object as { properties?: Record<string, Json>; required?: string[] };
   return Object.entries(properties).map(([name, { description, ...schema }]) => ({
@@ -162,7 +159,7 @@ function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Js
   }));
 }
 
-/** Derives an operation ID: `POST /v1/users/{id}/password` becomes `postUsersByIdPassword`. */
+/** `POST /v1/users/{id}/password` becomes `postUsersByIdPassword`. */
 function operationId(method: string, path: string): string {
   const parts = path.split('/').slice(2);
   const words = parts.map((part) => {
@@ -172,7 +169,6 @@ function operationId(method: string, path: string): string {
   return method.toLowerCase() + words.join('');
 }
 
-/** Builds the route `GET /v1/openapi.json`, which describes `others` and itself. */
 export function openApiRoute(others: readonly RestRoute[]): RestRoute {
   let document: Json | undefined;
   const own: RestRoute = {

@@ -1,5 +1,3 @@
-/** Tests the gateway as a real process: crash recovery, graceful shutdown and secret leaks. */
-
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

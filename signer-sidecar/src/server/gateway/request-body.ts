@@ -12,7 +12,7 @@ export const MAX_BODY_COST = 12 * MIB;
 /** Memory estimate for one parsed value. 5 MiB of `{},` become 100 MiB of objects. */
 const VALUE_BYTES = 64;
 
-/** Creates the pool for request bodies. It is separate, so that large responses cannot block a large transaction. */
+/** Request bodies have their own pool, so that large responses cannot block a large transaction. */
 export function bodyMemory(): MemoryPool {
   return new MemoryPool({ limit: 16 * MIB, reserve: 8 * MIB });
 }
@@ -37,7 +37,10 @@ export function parsedCost(text: string): number {
   return cost;
 }
 
-/** Raises a body's charge to `cost`. @throws RpcError `memory_exhausted` */
+/**
+ * Raises a body's charge to `cost`.
+ * @throws RpcError `memory_exhausted`
+ */
 export function chargeParsed(charge: Charge, cost: number): void {
   if (!charge.take(Math.max(cost - charge.bytes, 0))) throw memoryExhausted();
 }

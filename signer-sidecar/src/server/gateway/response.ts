@@ -1,4 +1,3 @@
-/** Writes responses and refusals to the wire. */
 import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { malformedHttp, type RpcError } from '../../base/errors.ts';
@@ -19,7 +18,7 @@ function headersOf(error: RpcError | undefined): Record<string, string> {
 }
 
 /**
- * Writes a response. It is never cacheable, because it belongs to one user.
+ * A response is never cacheable, because it belongs to one user.
  * @param charged charges the body to the memory budget until it is read; absent for refusals, which are short
  */
 export function write(
@@ -42,12 +41,11 @@ export function write(
   else charged.unread.send(response, parts, charged.reader);
 }
 
-/** Builds the body that refuses a whole request. */
 export function refusalText(error: RpcError, dialect: Dialect | undefined): string {
   return JSON.stringify(inDialect(dialect, failure(null, error)));
 }
 
-/** Builds a response that refuses each call under its own ID, so that a WebSocket client can match them. */
+/** Refuses each call under its own ID, so that a WebSocket client can match the responses. */
 export function refuseCalls(parsed: ParsedBody, error: RpcError, dialect?: Dialect): string {
   const answers = parsed.calls.map(({ id }) => inDialect(dialect, failure(id, error)));
   return exactIds(parsed, JSON.stringify(parsed.batch ? answers : answers[0]));
@@ -66,7 +64,6 @@ export function refuseMalformed(error: Error & { code?: string }, socket: Duplex
 /** Time for a refused client to read the response and close its end. */
 const CLOSE_MS = 1_000;
 
-/** Responds to a WebSocket handshake with an error. */
 export function refuseUpgrade(socket: Duplex, error: RpcError, dialect?: Dialect): void {
   const body = refusalText(error, dialect);
   const headers = {

@@ -1,5 +1,3 @@
-/** REST route that signs an auditor's report on behalf of the organization. */
-
 import { type ReportStatement, reportDigest, type SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
 import { z } from 'zod';
 import { hsmUnavailable } from '../../base/errors.ts';
@@ -9,7 +7,7 @@ import type { CheckpointKey } from '../../domain/audit/checkpoints.ts';
 import { auditEntry } from '../../domain/audit/entry.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 
-/** Scope for signing reports. It permits nothing else. */
+/** This scope permits nothing else. */
 const SIGN_SCOPE = 'reports:sign';
 
 const signBody = z.strictObject({
@@ -31,8 +29,8 @@ const signedResponse = z
   .meta({ id: 'SignedReport' });
 
 /**
- * @param key the service token's key; statements have their own signing domain, so none can pass as a transaction or
- * checkpoint
+ * `key` is the service token's. Statements have their own signing domain, so none can pass as a transaction or
+ * checkpoint.
  */
 export function reportRoutes(
   context: Pick<SignerContext, 'audit' | 'node' | 'chainConfig'>,

@@ -1,4 +1,3 @@
-/** REST routes for transfers, transactions and accounts. */
 import { z } from 'zod';
 import {
   listTransactions,

@@ -48,7 +48,10 @@ function paramsOf(pattern: string, path: string): Record<string, string> | undef
   return params;
 }
 
-/** Returns the audit rule that grants the route's scope. @throws RpcError 403 that names the missing scope */
+/**
+ * Returns the audit rule that grants the route's scope.
+ * @throws RpcError 403 that names the missing scope
+ */
 export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'identity'>, path: string): string[] {
   if (!scope.startsWith('rpc://')) {
     if (identity.scopes.has(scope)) return [`scope ${scope}`];
@@ -101,7 +104,7 @@ const statusOfReason: Record<string, number> = {
   method_not_exposed: 404,
 };
 
-/** Converts an error to problem details. `reason`, `action` and `retryable` match JSON-RPC's `error.data`. */
+/** `reason`, `action` and `retryable` match JSON-RPC's `error.data`. */
 export function problem(error: RpcError): { status: number; body: object } {
   const status = error.httpStatus === 200 ? (statusOfReason[error.data.reason] ?? 422) : error.httpStatus;
   const type = `urn:quorum-operator:problem:${error.data.reason}`;

@@ -1,4 +1,3 @@
-/** Tests that replacing certificates and CAs breaks no request or connection of a running gateway. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';

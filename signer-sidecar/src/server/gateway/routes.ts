@@ -1,5 +1,3 @@
-/** REST routes of a signing gateway. */
-
 import type { RestRoute } from '../../base/rest-route.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { openApiRoute } from './openapi.ts';
