@@ -2,7 +2,6 @@ import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/
 import { expect, test } from 'vitest';
 import { report, scope } from '../../test/checklist/testing.ts';
 import { renderBrief } from './brief.ts';
-import { checklistSummary } from './summary.ts';
 import { buildView } from './view.ts';
 
 const soon = new Date('2026-06-01T12:01:00Z');
@@ -43,9 +42,6 @@ test('prints one line per control, failures first, and each remedy once', () => 
     For every object and remedy: kubectl quorum checklist demo -o wide [--control ID]
     "
   `);
-  expect(checklistSummary(mixed, soon)).toBe(
-    '1 control passes, 1 fails, 3 are not required in Development; failing: host.c4',
-  );
 });
 
 test.each([
@@ -74,7 +70,6 @@ test.each([
 
 test('starts with a warning when the report is stale', () => {
   expect(renderBrief(buildView(report(), late))).toMatch(/^[^.\n]*\bstale\b.* 3h/);
-  expect(checklistSummary(report(), late)).toMatch(/; [^;]*\bstale$/);
 });
 
 test('reports that no control matches the selection', () => {

@@ -1,6 +1,5 @@
-import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
-import { count, listed } from '../table.ts';
-import { buildView, type ChecklistView } from './view.ts';
+import { count } from '../table.ts';
+import type { ChecklistView } from './view.ts';
 
 /** Controls by result. `relaxed` controls are not met, but environment Development does not require them; they are not in `faults`. */
 export interface Counts {
@@ -26,15 +25,4 @@ export function renderCounts({ passing, faults, relaxed, attested, notApplicable
 export function countsOf({ summary, relaxed }: ChecklistView): Counts {
   const { Pass: passing, Fail, Attested: attested, NotApplicable: notApplicable } = summary;
   return { passing, faults: Fail - relaxed, relaxed, attested, notApplicable };
-}
-
-/** Summarizes the counts, failing controls and staleness in one line, without a line feed. */
-export function checklistSummary(report: ChecklistReport, now: Date = new Date()): string {
-  const view = buildView(report, now);
-  const faults = view.controls.filter(({ verdict, relaxed }) => verdict === 'Fail' && !relaxed).map(({ id }) => id);
-  return [
-    renderCounts(countsOf(view)),
-    ...(faults.length > 0 ? [`failing: ${listed(faults)}`] : []),
-    ...(view.stale === undefined ? [] : ['the report is stale']),
-  ].join('; ');
 }
