@@ -10,9 +10,7 @@ const env = { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/co
 
 const REGEXP_GUARD = 'tools/src/test-run/regexp-guard.ts';
 
-/**
- * Files in one worker share their imports, which take most of a small file's time. The timeouts allow for a busy host.
- */
+/** Files in one worker share imports, which take most of a small file's time. Timeouts allow for a busy host. */
 const shared = { isolate: false, testTimeout: 180_000, hookTimeout: 180_000, expect, env };
 
 /** One project per kind of test environment; see docs/testing.md. */

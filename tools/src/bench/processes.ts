@@ -32,12 +32,11 @@ function readStat(pid: number): ProcessStat | undefined {
   return { pid, parent: Number(fields[1]), command, cpuSeconds, exitedCpuSeconds };
 }
 
-/** Returns a process's user plus system CPU time, or 0 if it has exited. */
+/** User plus system CPU time, or 0 if the process has exited. */
 export function cpuSeconds(pid: number): number {
   return readStat(pid)?.cpuSeconds ?? 0;
 }
 
-/** Lists a process's current descendants, optionally only those named `command`. */
 export function descendants(ancestor: number, command?: string): number[] {
   const all = readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -58,9 +57,7 @@ export function cpuSecondsOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
 }
 
-/**
- * Returns the CPU time of a process and its descendants, including exited ones such as Postgres's autovacuum workers.
- */
+/** CPU time of a process and its descendants, including exited ones such as Postgres's autovacuum workers. */
 export function treeCpuSeconds(ancestor: number): number {
   return [ancestor, ...descendants(ancestor)]
     .flatMap((pid) => readStat(pid) ?? [])

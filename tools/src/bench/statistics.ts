@@ -1,4 +1,4 @@
-/** Returns the middle value, or the mean of the two middle values. NaN if `values` is empty. */
+/** NaN if `values` is empty. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length / 2;
@@ -6,7 +6,7 @@ export function median(values: readonly number[]): number {
   return sorted.length === 0 ? Number.NaN : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** Returns the nearest-rank percentile. NaN if `values` is empty. */
+/** Nearest-rank percentile. NaN if `values` is empty. */
 export function percentile(values: readonly number[], percent: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   if (sorted.length === 0) return Number.NaN;

@@ -41,7 +41,6 @@ export async function helm(args: string[]): Promise<HelmResult> {
   }
 }
 
-/** Converts values to `--set-string` arguments. */
 export function set(values: Record<string, string>): string[] {
   return Object.entries(values).flatMap(([key, value]) => ['--set-string', `${key}=${value}`]);
 }
@@ -51,7 +50,7 @@ export interface Rendering {
   readonly args?: string[];
 }
 
-/** Renders the chart as text. Throws helm's error output on failure. */
+/** Throws helm's error output on failure. */
 export async function renderText({ namespace = 'quorum-system', args = [] }: Rendering = {}): Promise<string> {
   const result = await helm([
     'template',
@@ -66,7 +65,6 @@ export async function renderText({ namespace = 'quorum-system', args = [] }: Ren
   return result.stdout;
 }
 
-/** Renders the chart as manifests, in template order. */
 export async function render(options: Rendering = {}): Promise<Manifest[]> {
   return parseAllDocuments(await renderText(options))
     .map((document) => document.toJS())

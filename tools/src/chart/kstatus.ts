@@ -8,13 +8,11 @@ import { findProgram, run, searchPath } from '@quorum-operator/common/test/progr
 
 const SOURCE = join(import.meta.dirname, 'kstatus');
 
-/** An object's status as kstatus computes it. */
 export interface Kstatus {
   readonly status: 'InProgress' | 'Failed' | 'Current' | 'Terminating' | 'NotFound' | 'Unknown';
   readonly message: string;
 }
 
-/** Whether the kstatus wrapper is cached or can be built. */
 export async function kstatusIsAvailable(): Promise<boolean> {
   return existsSync(await programPath()) || (await findProgram('go')) !== undefined;
 }
@@ -49,7 +47,6 @@ export async function ensureKstatus(): Promise<string> {
   return path;
 }
 
-/** Returns the kstatus result of each object, in order. */
 export async function kstatusOf(program: string, objects: readonly unknown[]): Promise<Kstatus[]> {
   const input = objects.map((object) => JSON.stringify(object)).join('\n');
   const { stdout } = await run(program, [], { input, timeoutMs: 30_000 });

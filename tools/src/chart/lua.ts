@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
-/** The health check script that users install in Argo CD. */
 export const HEALTH_SCRIPT = join(
   import.meta.dirname,
   '..',
@@ -14,7 +13,6 @@ export const HEALTH_SCRIPT = join(
   'health.lua',
 );
 
-/** A resource's health in Argo CD. */
 export interface Health {
   readonly status: 'Healthy' | 'Progressing' | 'Degraded' | 'Suspended';
   readonly message: string;
@@ -44,10 +42,7 @@ export async function healthOf(object: unknown): Promise<Health> {
   return { status: stdout.slice(0, end) as Health['status'], message: stdout.slice(end + 1) };
 }
 
-/**
- * Converts JSON to a Lua expression. Bytes other than plain ASCII are escaped, so no string can break out of its
- * literal.
- */
+/** Escapes bytes other than plain ASCII, so that no string can break out of its literal. */
 export function luaLiteral(value: unknown): string {
   if (value === null || value === undefined) return 'nil';
   if (typeof value === 'boolean' || typeof value === 'number') return String(value);

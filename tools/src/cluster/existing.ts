@@ -9,9 +9,7 @@ import { ensurePrograms, type Log } from '@quorum-operator/common/test/programs/
 import { parse } from 'yaml';
 import { findCluster } from './find.ts';
 
-/**
- * Connects to an existing cluster, which `down` leaves in place. Throws if its kubeconfig or API server is unreachable.
- */
+/** `down` leaves the cluster in place. Throws if its kubeconfig or API server is unreachable. */
 export async function existingCluster(options: OpenOptions): Promise<Cluster> {
   const kubeconfig = options.kubeconfig ?? defaultKubeconfig();
   await access(kubeconfig).catch(() => {
@@ -34,7 +32,7 @@ export async function existingCluster(options: OpenOptions): Promise<Cluster> {
   };
 }
 
-/** Loads image archives. This is possible only for kind clusters and our local clusters. */
+/** Archives can be loaded only into kind clusters and our local clusters. */
 async function load(
   archives: readonly ImageFile[],
   { kubeconfig, context }: { kubeconfig: string; context?: string },
@@ -64,9 +62,7 @@ async function currentContext(kubeconfig: string): Promise<string> {
   return config?.['current-context'] ?? '';
 }
 
-/**
- * Returns the default kubeconfig. KUBECONFIG may list several files, but --kubeconfig takes only one, so use the first.
- */
+/** KUBECONFIG may list several files, but --kubeconfig takes only one, so use the first. */
 function defaultKubeconfig(): string {
   const named = (process.env.KUBECONFIG ?? '').split(delimiter).filter(Boolean)[0];
   return named ?? join(homedir(), '.kube', 'config');

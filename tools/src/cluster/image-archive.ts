@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 
-/** One entry of an image's file system. Parent directories are created as needed. */
+/** Parent directories are created as needed. */
 export type ImageEntry =
   | { path: string; directory: true; mode?: number }
   | { path: string; content: string | Buffer; mode?: number }

@@ -65,7 +65,7 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
   });
 }
 
-/** Finds the named cluster. Does not call Docker if kind is not installed. */
+/** Does not call Docker if kind is not installed. */
 export async function findKind(name: string, log: Log): Promise<Cluster | undefined> {
   const kind = await findTool('kind');
   if (kind === undefined || (await kindObstacle()) || !(await exists(name, kind))) return undefined;

@@ -5,7 +5,6 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Pack, pack } from 'tar-stream';
 
-/** An entry of a docker-archive's manifest.json. Its paths refer to files in the archive. */
 interface ManifestEntry {
   readonly Config: string;
   readonly Layers: readonly string[];

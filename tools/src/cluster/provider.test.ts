@@ -3,7 +3,6 @@ import { possibleProvider } from './provider.ts';
 
 const [noDocker, noRoot] = ['kind needs Docker, which is not installed', 'a local cluster needs root'];
 
-/** @param docker whether the Docker engine responds @param root whether a local cluster can run */
 const host = (docker: boolean, root: boolean) => ({
   kind: async () => (docker ? undefined : noDocker),
   local: async () => (root ? undefined : noRoot),

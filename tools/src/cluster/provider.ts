@@ -10,13 +10,11 @@ type Obstacles = Readonly<Record<'kind' | 'local', () => Promise<string | undefi
 
 const obstaclesHere: Obstacles = { kind: kindObstacle, local: async () => localObstacle() };
 
-/** Returns the provider in QUORUM_E2E_PROVIDER. */
 export function requestedProvider(): 'kind' | 'local' | undefined {
   const requested = process.env.QUORUM_E2E_PROVIDER;
   return requested === 'kind' || requested === 'local' ? requested : undefined;
 }
 
-/** Returns the preferred provider if it can run here, else the other one, else the reasons why neither can. */
 export async function possibleProvider(
   prefer: 'kind' | 'local',
   obstacles: Obstacles = obstaclesHere,

@@ -24,7 +24,6 @@ export function workstationFiles(directory: string): Record<'bin' | 'login' | 'p
   };
 }
 
-/** Quotes an argument for a POSIX shell. */
 export function quote(word: string): string {
   return /^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

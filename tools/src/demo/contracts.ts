@@ -1,6 +1,4 @@
-/**
- * Demo steps that run through a proxy: a checked ERC-20 transfer and a private transaction. Each result is verified.
- */
+/** Demo steps through a proxy: a checked ERC-20 transfer and a private transaction. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { dataLength, formatUnits, Interface, parseUnits } from 'ethers';
@@ -20,7 +18,6 @@ interface Receipt {
   readonly blockNumber: string;
 }
 
-/** Repeats `attempt` until it has a result. */
 async function eventually<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
@@ -41,7 +38,7 @@ async function post<T>(url: string, body: object, headers: Record<string, string
   return (await response.json()) as T;
 }
 
-/** Sends a JSON-RPC request and retries retryable errors, because Tessera needs a few seconds to find its peers. */
+/** Retries retryable errors, because Tessera needs a few seconds to find its peers. */
 export async function call<T>(url: string, method: string, ...params: unknown[]): Promise<T> {
   type Reply = { result: T; error?: { message: string; data?: { retryable?: boolean } } };
   const once = { 'idempotency-key': crypto.randomUUID() };
@@ -82,7 +79,7 @@ async function balanceOf(url: string, token: string, holder: string): Promise<st
   return answer === '0x' ? undefined : formatUnits(answer, DECIMALS);
 }
 
-/** @returns the token's address */
+/** Returns the token's address. */
 export async function showTransfers(url: string, from: string, log: Log): Promise<string> {
   const { contractAddress: token } = await deployToken(url, from);
   log(`deployed an ERC-20 token at ${token}; alpha holds ${SUPPLY}`);

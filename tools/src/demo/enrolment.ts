@@ -70,7 +70,6 @@ export async function enrolUsers(
   return passwords;
 }
 
-/** Returns the stored passwords, generating one for each new user. */
 async function ensurePasswords(
   cluster: Cluster,
   organization: string,
@@ -91,14 +90,14 @@ async function ensurePasswords(
   return passwords;
 }
 
-/** Returns the name of a signer's PIN Secret: the one in its spec, or the one that the operator generated. */
+/** The Secret in the signer's spec, or else the one that the operator generated. */
 async function pinSecret(cluster: Cluster, namespace: string, signer: string): Promise<string> {
   const path = 'jsonpath={.spec.token.pinSecretRef.name}';
   const { stdout } = await cluster.kubectl(['get', 'hsmsigner', signer, '-n', namespace, '-o', path]);
   return stdout || `${signer}-pin`;
 }
 
-/** Reads a key of a Secret. Returns an empty string if it is missing. */
+/** A missing Secret or key gives an empty string. */
 async function secretValue(cluster: Cluster, name: string, namespace: string, key: string): Promise<string> {
   const path = `jsonpath={.data.${key.replaceAll('.', '\\.')}}`;
   const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '--ignore-not-found', '-o', path]);

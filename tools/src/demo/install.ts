@@ -95,7 +95,7 @@ export function imageOfPart(images: Images, parts: Parts, name: PartName): strin
   return 'image' in part ? part.image : imageOf(images, targetOf(name, part) as ImageTarget);
 }
 
-/** Returns the `images` values of the installed chart, or an empty object if it is not installed. */
+/** Empty if the chart is not installed. */
 export async function installedImages(cluster: Cluster): Promise<Partial<Record<PartName, string>>> {
   const args = ['get', 'values', RELEASE, '--namespace', OPERATOR_NAMESPACE, '--all', '--output=json'];
   const { code, stdout, stderr } = await cluster.helm(args, { allowFailure: true });
@@ -104,7 +104,6 @@ export async function installedImages(cluster: Cluster): Promise<Partial<Record<
   throw new Error(`cannot read the values of Helm release ${RELEASE}: ${stderr.trim()}`);
 }
 
-/** Installs or upgrades the chart and waits until the operator is ready. */
 export async function installOperator(cluster: Cluster, images: Images, parts: Parts): Promise<void> {
   const settings = {
     'images.operator': imageOf(images, 'operator'),
@@ -135,7 +134,6 @@ export async function installChart(cluster: Cluster, values: readonly string[]):
   ]);
 }
 
-/** A Namespace under Pod Security `restricted`. */
 export function namespace(name: string, labels: Record<string, string> = {}): Namespace {
   return {
     apiVersion: 'v1',
@@ -144,7 +142,6 @@ export function namespace(name: string, labels: Record<string, string> = {}): Na
   };
 }
 
-/** Applies manifests server-side. */
 export async function applyManifests(cluster: Cluster, manifests: object[], as: readonly string[] = []): Promise<void> {
   const list = { apiVersion: 'v1', kind: 'List', items: manifests };
   // Server-side apply refuses unknown fields itself. kubectl would download the whole OpenAPI document to check a List.

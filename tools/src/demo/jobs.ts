@@ -26,7 +26,6 @@ export interface JobResult {
 /** The label that the admission policy requires on client pods in an organization's namespace. */
 const CLIENT = { 'quorum-operator.io/client': 'true' };
 
-/** Builds a Job and its Secret. */
 export function jobManifests(job: ClientJob): [Secret, Job] {
   const metadata = { name: job.name, namespace: job.namespace, labels: { app: job.name, ...(job.labels ?? CLIENT) } };
   return [
@@ -99,7 +98,7 @@ function byNamespace(jobs: readonly JobName[]): Map<string, string[]> {
   return names;
 }
 
-/** Runs Jobs concurrently and returns their outcomes and logs. `as` holds extra kubectl arguments. */
+/** Runs Jobs concurrently. `as` holds extra kubectl arguments. */
 export async function runJobs(
   cluster: Cluster,
   jobs: readonly ClientJob[],
@@ -120,10 +119,7 @@ export async function runJobs(
   );
 }
 
-/**
- * Whether the client succeeded, or undefined while it runs. The container status shows this seconds before the Job
- * does.
- */
+/** Undefined while the client runs. The container status shows the outcome seconds before the Job does. */
 function outcome(job: ClientJob, { status = {} }: Pod): boolean | undefined {
   if (status.phase === 'Succeeded' || status.phase === 'Failed') return status.phase === 'Succeeded';
   const terminated = status.containerStatuses?.[0]?.state?.terminated;
@@ -131,7 +127,6 @@ function outcome(job: ClientJob, { status = {} }: Pod): boolean | undefined {
   return terminated && job.ready !== false ? terminated.exitCode === 0 : undefined;
 }
 
-/** Waits for all Jobs to finish, and returns whether each succeeded. */
 async function waitForJobs(
   cluster: Cluster,
   jobs: readonly ClientJob[],
@@ -161,7 +156,6 @@ async function waitForJobs(
   throw new Error(`Jobs ${late.join(', ')} did not finish within ${timeoutSeconds} s:\n${pods}`);
 }
 
-/** Parses the JSON lines of a log and skips the others. */
 export function jsonLines(log: string): Record<string, unknown>[] {
   return log.split('\n').flatMap((line) => {
     try {

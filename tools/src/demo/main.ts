@@ -41,7 +41,7 @@ const { values: options } = parseArgs({
   },
 });
 
-/** @returns the address of the account */
+/** Returns the address of the account. */
 async function transact(cluster: Cluster, images: Images, issuer: Issuer, output: Output): Promise<string> {
   const receipts = await sendTransactions(cluster, images, issuer, [
     { user: 'alice', node: 'alpha-validator', count: 1 },

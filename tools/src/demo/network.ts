@@ -12,23 +12,18 @@ export const CLIENT_NAMESPACE = 'quorum-clients';
 export const ORGANIZATIONS = ['alpha', 'bravo', 'charlie', 'delta'] as const;
 export const KINDS = 'consortiums,quorumnodes,tesseranodes,hsmsigners';
 
-/** Returns the namespace of an organization in the example. */
 export function organizationNamespace(organization: string): string {
   return `${CONSORTIUM}-${organization}`;
 }
 
-/**
- * Applies examples/consortium.yaml, or a scenario's variant of it, and then the platform's part (see `applyLogins`).
- */
+/** Applies examples/consortium.yaml, or a scenario's variant of it, and then `applyLogins`. */
 export async function applyExample(cluster: Cluster, manifests?: readonly object[]): Promise<Map<string, Issuer>> {
   const input = manifests && JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests });
   await cluster.kubectl(['apply', '--server-side', '--field-manager=demo', '-f', input ? '-' : EXAMPLE], { input });
   return applyLogins(cluster);
 }
 
-/**
- * Creates a token issuer per organization, with its public keys in `users-jwks`, and the namespace for applications.
- */
+/** Creates the clients' namespace, and a token issuer per organization with its public keys in `users-jwks`. */
 export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>> {
   await applyManifests(cluster, [namespace(CLIENT_NAMESPACE)]);
   const issuers = await Promise.all(
@@ -38,7 +33,6 @@ export async function applyLogins(cluster: Cluster): Promise<Map<string, Issuer>
   return new Map(issuers.map((issuer) => [issuer.organization, issuer]));
 }
 
-/** Builds the ConfigMap with the public keys of an organization's token issuer. */
 export function jwksConfigMap({ organization, jwks }: Issuer): ConfigMap {
   return {
     apiVersion: 'v1',
@@ -48,10 +42,7 @@ export function jwksConfigMap({ organization, jwks }: Issuer): ConfigMap {
   };
 }
 
-/**
- * Returns an organization's issuer key. It is created once per cluster, so that a second demo does not invalidate the
- * nodes' configuration.
- */
+/** The key is created once per cluster, so that a second demo does not invalidate the nodes' configuration. */
 export async function loginKey(cluster: Cluster, organization: string): Promise<JWK> {
   const name = `login-${organization}`;
   const { stdout } = await cluster.kubectl([
@@ -79,7 +70,6 @@ interface Readiness {
   why: string;
 }
 
-/** Lists all resources of the four kinds with their Ready condition. */
 export async function readiness(cluster: Cluster): Promise<Readiness[]> {
   const { stdout } = await cluster.kubectl(['get', KINDS, '--all-namespaces', '-o', 'json']);
   const { items } = JSON.parse(stdout) as { items: ResourceWithStatus[] };
@@ -124,10 +114,7 @@ export async function waitReady(cluster: Cluster, output: Output, timeoutSeconds
   }
 }
 
-/**
- * Uses `kubectl wait`, which also compares generations. @returns its error, if any. A kind without resources is not an
- * error.
- */
+/** Returns the error of `kubectl wait`, which also compares generations. A kind without resources is not an error. */
 async function waitForKind(cluster: Cluster, kind: string, timeoutSeconds: number): Promise<string[]> {
   const { code, stderr } = await cluster.kubectl(
     ['wait', kind, '--all', '--all-namespaces', '--for=condition=Ready', `--timeout=${timeoutSeconds}s`],
@@ -152,12 +139,10 @@ async function showProgress(cluster: Cluster, output: Output, signal: AbortSigna
   }
 }
 
-/** Returns the in-cluster HTTPS URL of a node's gateway. */
 export function gatewayUrl(organization: string, node: string): string {
   return `https://${node}.${organizationNamespace(organization)}.svc:8443`;
 }
 
-/** Reads an organization's CA certificate from the ConfigMap that applications use. */
 export async function organizationCa(cluster: Cluster, organization: string): Promise<string> {
   const { stdout } = await cluster.kubectl([
     'get',

@@ -6,7 +6,6 @@ export interface Output {
   /** Updates the progress line. It stays one line until anything else is printed, or until `endProgress`. */
   progress(progress: Progress): void;
   endProgress(): void;
-  /** Seconds since this Output was created. */
   elapsedSeconds(): number;
 }
 
@@ -26,10 +25,7 @@ export interface Screen {
 
 const ERASE_LINE = '\r\x1b[K';
 
-/**
- * Creates an Output. In a terminal, the progress line is redrawn. In a file or pipe, each new count is appended without
- * control characters.
- */
+/** A terminal redraws the progress line. A file or pipe gets each new count appended, without control characters. */
 export function consoleOutput(screen: Screen = process.stdout, env: NodeJS.ProcessEnv = process.env): Output {
   const begun = performance.now();
   const elapsedSeconds = () => (performance.now() - begun) / 1000;

@@ -116,7 +116,7 @@ function noticeOf(name: PartName, part: Part): string[] {
   }
 }
 
-/** Describes which parts are real, which are stand-ins, and why. @param found the parts before `keepInstalled` */
+/** `found` holds the parts before `keepInstalled`. */
 export function partsNotice(parts: Parts, found: Parts = parts): string[] {
   return PART_NAMES.flatMap((name) => {
     const wanted = found[name];
@@ -124,7 +124,6 @@ export function partsNotice(parts: Parts, found: Parts = parts): string[] {
   });
 }
 
-/** @throws if a part is a stand-in */
 export function refuseStandIns(parts: Parts): void {
   const titles = PART_NAMES.filter((name) => isStandIn(parts[name])).map((name) => TITLES[name]);
   if (titles.length === 0) return;

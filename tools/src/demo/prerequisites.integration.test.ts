@@ -18,7 +18,7 @@ const COMPLETE = {
   docker: docker('aarch64 4 8000000000'),
 };
 
-/** Starts the demo in a fresh checkout, as a non-root user on a simulated Mac. @returns its output */
+/** Runs the demo in a fresh checkout, as a non-root user on a simulated Mac, and returns its output. */
 async function demoOnMac(programs: Record<string, string>, args: string[] = [], geth?: Buffer): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'prerequisites-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

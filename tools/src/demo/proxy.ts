@@ -4,11 +4,11 @@ import { createInterface } from 'node:readline';
 export interface RunningProxy {
   /** The proxy's URL, which includes its access secret. */
   readonly url: string;
-  /** Interrupts the proxy as Ctrl-C does. @returns its exit code, after it has removed its relay */
+  /** Interrupts the proxy as Ctrl-C does. Returns its exit code after it has removed its relay. */
   stop(): Promise<number | null>;
 }
 
-/** Starts a `kubectl quorum proxy` command and waits for its URL. @throws with its standard error if it exits first */
+/** Waits for the URL of a `kubectl quorum proxy` command. Throws its standard error if it exits first. */
 export async function startProxy(
   program: string,
   args: readonly string[],

@@ -7,11 +7,9 @@ import { createIssuer, createLoginKey, USER_SCOPE } from './users.ts';
 export const UNAUTHORIZED_NAMESPACE = 'quorum-strangers';
 
 export interface Refusal {
-  /** Description of the access attempt. */
   readonly attempt: string;
   /** Whether it was refused in the expected way. */
   readonly refused: boolean;
-  /** The response or error. */
   readonly response: string;
 }
 
@@ -19,10 +17,6 @@ function probeJob(name: string, job: Partial<ClientJob> & Pick<ClientJob, 'image
   return { name, namespace: CLIENT_NAMESPACE, args: ['probe'], ...job };
 }
 
-/**
- * Tries a request without a token, a request with a forged token, and a connection from a namespace that is not
- * allowed.
- */
 async function gatewayRefusals(
   cluster: Cluster,
   images: Images,
@@ -88,7 +82,6 @@ async function apiRefusals(cluster: Cluster, organization: string, node: string)
   );
 }
 
-/** Makes real unauthorized access attempts, and reports whether each was refused. */
 export async function tryUnauthorizedAccess(
   cluster: Cluster,
   images: Images,

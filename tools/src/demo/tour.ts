@@ -48,7 +48,6 @@ export async function withProxies<T>(
   }
 }
 
-/** Shows the transfers and the private transaction. */
 export async function showContracts(
   cluster: Cluster,
   workstation: Workstation,

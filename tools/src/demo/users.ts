@@ -6,17 +6,15 @@ export interface Issuer {
   readonly issuer: string;
   readonly audience: string;
   readonly jwks: { keys: Record<string, unknown>[] };
-  /** Issues a token for one user. `scope` is a space-separated list such as `rpc://module_method`. */
+  /** `scope` is a space-separated list such as `rpc://module_method`. */
   token(subject: string, scope: string, lifetimeSeconds?: number): Promise<string>;
 }
 
-/** Generates an issuer's private ES256 key as a JWK. */
 export async function createLoginKey(): Promise<JWK> {
   const { privateKey } = await generateKeyPair('ES256', { extractable: true });
   return exportJWK(privateKey);
 }
 
-/** Creates an organization's token issuer from its key. */
 export async function createIssuer(consortium: string, organization: string, loginKey: JWK): Promise<Issuer> {
   const kid = `${organization}-1`;
   const issuer = `https://login.${organization}.example`;
@@ -43,7 +41,6 @@ export async function createIssuer(consortium: string, organization: string, log
 /** Scopes that an application needs to read the chain, list accounts and send transactions. */
 export const USER_SCOPE = 'rpc://eth_* rpc://net_version';
 
-/** The additional scope of a signer administrator. */
 export const ADMIN_SCOPE = 'signer:admin';
 
 /** Scopes of `demo-token`: enough for every example of the manual. No wildcard covers message signing or tracing. */

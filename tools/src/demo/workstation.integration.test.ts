@@ -16,7 +16,6 @@ const directory = join(cache, 'demos', 'workstation-test');
 const files = workstationFiles(directory);
 const login = { consortium: 'demo', organization: 'alpha', user: 'alice', key: await createLoginKey() };
 
-/** Runs a script with only the workstation's bin folder in PATH. */
 const shell = async (script: string) => (await run('/bin/sh', ['-c', script], { env: { PATH: files.bin } })).stdout;
 
 beforeAll(async () => {

@@ -1,4 +1,3 @@
-/** Writes the programs and credentials that the demo's printed commands use. */
 import { chmod, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { cacheDirectory, clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
@@ -12,10 +11,7 @@ import type { Issuer, Login } from './users.ts';
 
 const USER = 'alice';
 
-/**
- * Returns the demo's directory. It is outside the cluster's directory, which an existing cluster lacks. @throws if
- * `name` is not a valid cluster name
- */
+/** Outside the cluster's directory, which an existing cluster lacks. Throws for an invalid cluster name. */
 export function demoDirectory(name: string): string {
   return resolve(cacheDirectory(), 'demos', basename(clusterDirectory(name)));
 }
@@ -39,10 +35,7 @@ export async function prepareWorkstation(
   return { directory, kubeconfig: resolve(cluster.kubeconfig), context: cluster.context };
 }
 
-/**
- * Writes the credentials and programs. Keeps other files, such as the URL of a proxy that is still running during a
- * second demo.
- */
+/** Keeps other files, such as the URL of a proxy that is still running during a second demo. */
 export async function writeWorkstation(
   directory: string,
   { login, password, kubectl }: { login: Login; password: string; kubectl: string },
@@ -71,7 +64,7 @@ function launcher(source: string, ...args: string[]): string {
   return `#!/bin/sh\nexec ${[process.execPath, join(REPOSITORY, source), ...args].map(quote).join(' ')} "$@"`;
 }
 
-/** Returns an environment in which `kubectl quorum` resolves to the workstation's plugin. */
+/** In this environment, `kubectl quorum` resolves to the workstation's plugin. */
 export function environmentOf({ directory }: Workstation): NodeJS.ProcessEnv {
   return { ...process.env, PATH: [workstationFiles(directory).bin, process.env.PATH].join(delimiter) };
 }

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CHART } from '../chart/helm.ts';
 
-/** An entry of a Falco rules file. */
 export type Entry =
   | { required_engine_version: string }
   | { macro: string; condition: string }

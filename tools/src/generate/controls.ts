@@ -17,7 +17,6 @@ const GROUPS: Readonly<Record<string, readonly [title: string, origin: string]>>
   hsm: ['Signing with an HSM', 'These controls are not part of the framework.'],
 };
 
-/** The reference page of the security checklist, in Markdown. */
 export function controlsPage(): string {
   const groups = Map.groupBy(CONTROLS, ({ id }) => id.split('.')[0]!);
   return `${[

@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { CHART, findHelm, helm, set } from '../chart/helm.ts';
 
-/** The manifest for installing without Helm. */
 export const INSTALL_YAML = join(CHART, '..', '..', 'install.yaml');
 
 /** Unpullable placeholders for the two images that every installation must supply. */
@@ -44,18 +43,16 @@ ${Object.entries(NO_PRUNE_MARKS)
     pod-security.kubernetes.io/warn: restricted
 `;
 
-/** Content of the repository's install.yaml. Needs helm. */
+/** Needs helm. */
 export async function installYaml(): Promise<string> {
   return HEADER + (await manifests(CHART, set(IMAGES)));
 }
 
-/** Content of a release's install.yaml, from its packaged chart. */
 export async function releasedInstallYaml(chart: string, version: string): Promise<string> {
   const header = `# quorum-operator ${version}, in namespace ${NAMESPACE}: kubectl apply --server-side -f install.yaml\n`;
   return header + (await manifests(chart, []));
 }
 
-/** Returns the Namespace followed by the rendered chart. */
 async function manifests(chart: string, args: string[]): Promise<string> {
   const result = await helm(['template', 'quorum-operator', chart, '--namespace', NAMESPACE, ...args]);
   if (result.code !== 0) throw new Error(result.stderr);
@@ -65,7 +62,6 @@ async function manifests(chart: string, args: string[]): Promise<string> {
   );
 }
 
-/** Writes install.yaml, or prints a warning if helm is not available. */
 export async function writeInstallYaml(): Promise<void> {
   if (findHelm() === undefined) {
     console.error('install.yaml is left as it is: helm is neither in the cache nor in PATH');

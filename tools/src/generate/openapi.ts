@@ -14,7 +14,7 @@ export const OPENAPI_FILE = join(
   '../../../docs/reference/signer-openapi.json',
 );
 
-/** Renders the OpenAPI document. Routes describe themselves, so their dependencies can be empty. */
+/** Routes describe themselves, so their dependencies can be empty. */
 export function openApiText(): string {
   const nothing = {} as never;
   const more = [

@@ -38,7 +38,6 @@ export function parseRbacRules(template: string): RbacRule[] {
   });
 }
 
-/** Renders the RBAC reference page, with one table per role. */
 export function rbacPage(rbacRules: readonly RbacRule[]): string {
   const roles = [...new Set(rbacRules.map(({ role }) => role))];
   const tables = roles.map((role) => {

@@ -30,7 +30,6 @@ export interface Runbook {
   readonly text: string;
 }
 
-/** Reads all pages in a folder except the index, sorted by name. */
 export function readRunbooks(folder: string): Runbook[] {
   return readdirSync(folder)
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
@@ -51,7 +50,6 @@ function firstSentence(paragraph: string): string {
   return /^.*?[.:](?= [A-Z`]|$)/.exec(paragraph)?.[0].replace(/:$/, '.') ?? paragraph;
 }
 
-/** Renders the runbook index, with one table per kind. */
 export function runbookIndex(runbooks: readonly Runbook[]): string {
   const sections = Object.entries(reasonsByKind).map(([kind, reasons]) => {
     const rows = runbooks

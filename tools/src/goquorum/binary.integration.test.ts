@@ -8,7 +8,6 @@ import { namedGoQuorum, provideGoQuorum } from './binary.ts';
 const root = mkdtempSync(join(tmpdir(), 'geth-'));
 const log = () => undefined;
 
-/** Writes a fake geth binary that only prints its version. */
 function geth(file: string, version: string): string {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, `#!/bin/sh\necho Geth\necho '${version}'\n`, { mode: 0o755 });

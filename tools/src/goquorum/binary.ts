@@ -1,4 +1,3 @@
-/** Finds a GoQuorum binary on this host. */
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
@@ -22,7 +21,6 @@ export function namedGoQuorum(env: NodeJS.ProcessEnv): string | undefined {
   return resolve(env.INIT_CWD ?? '', env.GOQUORUM_BIN);
 }
 
-/** The first `geth` in PATH that is GoQuorum. */
 export async function goQuorumInPath(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   for (const folder of (env.PATH ?? '').split(delimiter).filter(Boolean)) {
     const file = resolve(join(folder, 'geth'));

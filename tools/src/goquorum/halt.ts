@@ -10,7 +10,6 @@ export type Remedy = 'nothing' | 'operator' | 'all at once';
 export interface HaltResult {
   /** Seconds from the return of the missing validators to the next block, or undefined on timeout. */
   readonly seconds?: number | undefined;
-  /** Number of validator restarts before that block. */
   readonly restarts: number;
 }
 
@@ -64,13 +63,11 @@ export async function haltAndRecover(binary: string, options: HaltOptions): Prom
   }
 }
 
-/** Applies a remedy until `ended` is set. */
 class RemedyRunner {
   restarts = 0;
   ended = false;
   readonly #network: LocalNetwork;
   readonly #options: LocalNetworkOptions;
-  /** Start time of each validator's geth. */
   readonly #started: Map<LocalNode, Date>;
   #quorumSince: Date | undefined;
 

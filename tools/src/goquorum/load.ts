@@ -34,7 +34,7 @@ export class Load {
     this.#running = this.#run();
   }
 
-  /** Stops the load. @returns the number of accepted transactions */
+  /** Returns the number of accepted transactions. */
   async stop(): Promise<number> {
     this.#stop = true;
     await this.#running;

@@ -12,7 +12,6 @@ import { gethFlags } from '@quorum-operator/operator/controllers/quorum-node/bui
 
 export const CHAIN_ID = 83210;
 
-/** One real GoQuorum on loopback. */
 export interface LocalNode {
   readonly key: NodeKey;
   readonly folder: string;
@@ -88,12 +87,10 @@ export class LocalNetwork {
     this.nodes = nodes;
   }
 
-  /** The validators in the genesis. */
   get validators(): readonly LocalNode[] {
     return this.nodes.slice(0, this.#options.validators);
   }
 
-  /** Generates keys and a genesis, then initialises and starts all nodes. */
   static async start(binary: string, options: LocalNetworkOptions): Promise<LocalNetwork> {
     const { validators, members = 0, maxRequestTimeoutSeconds } = options;
     const folder = mkdtempSync(join(tmpdir(), 'goquorum-network-'));
@@ -154,15 +151,11 @@ export class LocalNetwork {
     if (this.#options.firstRun) this.firstRun(node);
   }
 
-  /** Reads the genesis that was last written for a node. */
   genesis(node: LocalNode): string {
     return readFileSync(join(node.folder, 'genesis.json'), 'utf8');
   }
 
-  /**
-   * Runs `geth init` on a stopped node, as its pod does before each start.
-   * @returns geth's error message, or undefined on success
-   */
+  /** Runs `geth init` on a stopped node, as its pod does. Returns geth's error message, or undefined on success. */
   initialise(node: LocalNode, genesis: string): string | undefined {
     const file = join(node.folder, 'genesis.json');
     writeFileSync(file, genesis);
@@ -182,10 +175,7 @@ export class LocalNetwork {
     if (status !== 0) throw new Error(`first run: exit code ${status}: ${stderr}`);
   }
 
-  /**
-   * Starts a stopped node.
-   * @param without flags to omit, for tests of their effect
-   */
+  /** @param without flags to omit, for tests of their effect */
   async run(node: LocalNode, without: readonly string[] = []): Promise<void> {
     const log = openSync(join(node.folder, 'geth.log'), 'a');
     const { validators, memberTesseras } = this.#options;
@@ -199,7 +189,7 @@ export class LocalNetwork {
     });
   }
 
-  /** @returns the exit code, or null if the signal killed the process */
+  /** Returns the exit code, or null if the signal killed the process. */
   async stop(node: LocalNode, signal: NodeJS.Signals): Promise<number | null> {
     const child = node.process;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
@@ -223,7 +213,7 @@ export class LocalNetwork {
     return Number(await this.call<string>(node, 'eth_blockNumber'));
   }
 
-  /** Waits for a condition. Errors count as false, because a node may still be starting. */
+  /** Errors count as false, because a node may still be starting. */
   async until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + seconds * 1000;
     while (performance.now() < deadline) {
@@ -236,7 +226,6 @@ export class LocalNetwork {
     );
   }
 
-  /** Describes each node's head, peers, votes and validator set, for failure messages. */
   async describeNodes(): Promise<string> {
     const lines = this.nodes.map(async (node, index) => {
       try {
@@ -250,7 +239,6 @@ export class LocalNetwork {
     return (await Promise.all(lines)).join('\n');
   }
 
-  /** Kills all processes and removes their files. */
   async remove(): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.stop(node, 'SIGKILL')));
     rmSync(this.#folder, { recursive: true, force: true });
@@ -309,7 +297,7 @@ function withoutCap(json: string): string {
   return JSON.stringify(genesis);
 }
 
-/** Removes the consensus settings from a genesis, which GoQuorum requires for Raft. */
+/** GoQuorum runs Raft only if the genesis has no consensus settings. */
 function forRaft(json: string): string {
   const { config, ...genesis } = JSON.parse(json) as { config: Record<string, unknown> };
   const { qbft: _, ibft: __, istanbul: ___, ...rest } = config;

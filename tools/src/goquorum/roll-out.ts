@@ -87,10 +87,7 @@ export async function rollOut(
   return steps;
 }
 
-/**
- * Waits until the rollout rules allow stopping the node.
- * @param started start times of the nodes that were already restarted
- */
+/** @param started start times of the nodes that were already restarted */
 async function waitForTurn(
   network: LocalNetwork,
   node: LocalNode,

@@ -12,10 +12,7 @@ import { addPrograms, type Programs, whyFromSource } from './programs.ts';
 export const REPOSITORY = 'quorum-operator.local';
 const KEPT_ARCHIVES = 3;
 
-/**
- * Targets of the Dockerfile. `program` means that scripts/bundle.mjs builds the content, and `files` lists other
- * inputs.
- */
+/** Dockerfile targets. `program` means that scripts/bundle.mjs builds the content; `files` are other inputs. */
 const TARGETS = {
   operator: { program: true, files: [] },
   'signer-sidecar': { program: true, files: [] },
@@ -36,7 +33,6 @@ const TARGETS = {
 export type ImageTarget = keyof typeof TARGETS;
 
 export interface BuiltImage {
-  /** Target in the Dockerfile. */
   name: ImageTarget;
   /** `quorum-operator.local/<target>:<hash of its content>`. */
   image: string;
@@ -47,11 +43,8 @@ export interface BuiltImage {
 export interface BuildImagesOptions {
   /** Default: all targets, except those that wrap an external binary that is not given. */
   targets?: ImageTarget[];
-  /** Path of a GoQuorum `geth` for linux, which becomes the image `fixture-goquorum`. */
   goquorumBinary?: string;
-  /** Path of a Vault server binary for the image `fixture-vault`. */
   vaultBinary?: string;
-  /** Path of CloudNativePG's `manager` binary for the image `fixture-cloudnative-pg`. */
   cloudNativePgBinary?: string;
   /** For example `arm64`. Defaults to the engine's architecture. */
   architecture?: string;
@@ -71,7 +64,6 @@ const BINARY_IMAGES = {
 
 const wrapsBinary = (target: ImageTarget): target is keyof typeof BINARY_IMAGES => target in BINARY_IMAGES;
 
-/** Returns the root folder of the build cache. */
 export function cacheFolder(): string {
   const base = process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache');
   return process.env.QUORUM_OPERATOR_CACHE || path.join(base, 'quorum-operator');
@@ -209,7 +201,6 @@ async function buildArchive(
   log(`images: ${image} ${Math.round(size / 1e6)} MB in ${seconds} s`);
 }
 
-/** Adds the targets' other input files to the build context. */
 async function addFiles(
   context: string,
   targets: readonly ImageTarget[],
@@ -256,7 +247,6 @@ async function filesBelow(base: string, root: string): Promise<string[]> {
   return files.map((entry) => path.relative(base, path.join(entry.parentPath, entry.name))).sort();
 }
 
-/** Removes all but the latest archives of a target, and their images in the engine. */
 async function prune(engine: Engine, cache: string, target: ImageTarget): Promise<void> {
   const pattern = new RegExp(`^${target}-[0-9a-f]{16}\\.tar$`);
   const names = (await readdir(cache)).filter((name) => pattern.test(name));

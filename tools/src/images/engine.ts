@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** A container engine that can build a Dockerfile. */
 export interface Engine {
   name: 'docker' | 'podman';
   /** Builds one target, or the last stage, and tags it. */
@@ -12,9 +11,7 @@ export interface Engine {
   /** Writes a docker-archive that `ctr images import` and `kind load image-archive` read. */
   save(image: string, file: string): Promise<void>;
   remove(image: string): Promise<void>;
-  /** Lists the tags of one repository. */
   tags(repository: string): Promise<string[]>;
-  /** Imports the tarball of a root file system. */
   importRootfs(tarball: string, image: string): Promise<void>;
 }
 
@@ -34,7 +31,6 @@ export interface RunOptions {
   env?: Record<string, string>;
 }
 
-/** A failed command, with the last lines of its output. */
 export class CommandError extends Error {
   readonly exitCode: number | undefined;
   constructor(command: string, exitCode: number | undefined, tail: string) {
@@ -44,7 +40,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs a command and returns its stdout. @throws CommandError with the last lines of its output */
+/** Returns the command's stdout, or throws CommandError with the last lines of its output. */
 export function run(command: string, args: string[], options: RunOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -69,7 +65,6 @@ export function run(command: string, args: string[], options: RunOptions = {}): 
   });
 }
 
-/** Whether the command exits with code 0. */
 export async function succeeds(command: string, args: string[]): Promise<boolean> {
   return run(command, args).then(
     () => true,

@@ -1,4 +1,3 @@
-/** Pulls the official GoQuorum, Tessera and Postgres images, and exports them from the container engine. */
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -77,12 +76,11 @@ export async function obtainImage(image: string, engine: EngineCommands, log: Lo
   return { kind: 'unavailable', cause };
 }
 
-/** Returns the cache path to which `extract` copies a file or folder of an image. */
 export function extractedPath(image: string, path: string): string {
   return join(cacheDirectory(), 'bin', image.replaceAll(/[/:]/g, '-'), path);
 }
 
-/** Copies a file or folder of a local image into the cache, once. @returns its path there */
+/** Copies a file or folder of a local image into the cache, once, and returns its path there. */
 export async function extract(image: string, path: string, engine: EngineCommands): Promise<string> {
   const target = extractedPath(image, path);
   if (existsSync(target)) return target;
@@ -104,7 +102,6 @@ export async function extract(image: string, path: string, engine: EngineCommand
   return target;
 }
 
-/** Writes local images as archives that a cluster can load. */
 export async function saveOfficial(images: readonly string[]): Promise<ImageFile[]> {
   if (images.length === 0) return [];
   const folder = clusterDirectory('official-images');

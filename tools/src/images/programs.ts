@@ -17,7 +17,6 @@ export const SOURCES: readonly string[] = [
   'e2e/fixtures',
 ];
 
-/** The way that programs get into the images: prebundled, or built from source. */
 export interface Programs {
   /** The Dockerfile's PROGRAMS. */
   readonly stage: 'from-source' | 'from-context';
@@ -69,7 +68,7 @@ export async function addPrograms(
   return { stage: 'from-source', inputs: () => SOURCES, secrets: npmSecrets() };
 }
 
-/** Bundles the programs. @returns the reason why a native file cannot run in the images, or undefined */
+/** Returns the reason why a bundled native file cannot run in the images, or undefined. */
 async function bundle(dist: string, names: readonly string[]): Promise<string | undefined> {
   const script = path.join(repository, 'scripts/bundle.mjs');
   const output = await run(process.execPath, [script, '--out', dist, ...names]).catch((error: Error) => {

@@ -6,10 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { forbidden, PACKAGES } from './rules.ts';
 import { importViolations } from './violations.ts';
 
-/**
- * Returns the rules that a test repository with these imports violates. Each is `file > file` or `file > package
- * specifier`.
- */
+/** Returns the rules that these imports violate. Each import is `file > file` or `file > package specifier`. */
 async function brokenBy(imports: string[]) {
   const root = mkdtempSync(join(tmpdir(), 'layers-'));
   onTestFinished(() => rmSync(root, { recursive: true }));

@@ -2,7 +2,6 @@ import { cruise, type ICruiseResult } from 'dependency-cruiser';
 import { folderCycles, type Import } from './folder-cycles.ts';
 import { forbidden, PACKAGES } from './rules.ts';
 
-/** Returns one message for each import under `baseDir` that violates a rule. */
 export async function importViolations(baseDir: string): Promise<string[]> {
   const { output } = await cruise(
     PACKAGES,

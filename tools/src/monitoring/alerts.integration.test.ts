@@ -38,7 +38,6 @@ test('every alert has a test case, a summary that names its subject, and a runbo
   expect(links).toBeGreaterThan(0);
 });
 
-/** Builds the promtool tests of one alert: it fires with exactly this summary, and stays quiet for the other series. */
 function unitTests(name: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
   const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));

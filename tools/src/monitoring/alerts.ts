@@ -8,7 +8,6 @@ const where = 'consortium {{ $labels.consortium }}';
 
 export const alerts: readonly Alert[] = [...chainAlerts, ...signerAlerts, ...operatorAlerts];
 
-/** Replaces `%WHERE%` with the consortium's label. */
 export function expanded(text: string): string {
   return text.replaceAll('%WHERE%', where);
 }

@@ -1,4 +1,3 @@
-/** Test cases for all alerts, by alert name. */
 import type { Case } from './cases/case.ts';
 import { chainCases } from './cases/chain.ts';
 import { operatorCases } from './cases/operator.ts';

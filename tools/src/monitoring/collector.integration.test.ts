@@ -28,10 +28,7 @@ const configOf = (manifests: Manifest[]) => {
   return { name, config: parse(text) };
 };
 
-/**
- * Vector's documented sink options. Debian packages neither Vector nor Fluent Bit, so this replaces their own
- * validation.
- */
+/** Vector's documented sink options. Debian packages neither Vector nor Fluent Bit, so their validators cannot run. */
 const vector: Record<string, readonly string[]> = {
   loki: ['inputs', 'type', 'endpoint', 'encoding', 'out_of_order_action', 'labels', 'buffer'],
   elasticsearch: ['inputs', 'type', 'endpoints', 'mode', 'data_stream', 'buffer'],

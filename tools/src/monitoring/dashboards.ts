@@ -27,7 +27,7 @@ function variable(name: string, query: string): object {
   };
 }
 
-/** Builds a panel. Each row has two. */
+/** Two panels per row. */
 function panel({ title, kind = 'timeseries', unit = 'short', queries }: Panel, index: number): object {
   return {
     id: index + 1,
@@ -46,7 +46,7 @@ function panel({ title, kind = 'timeseries', unit = 'short', queries }: Panel, i
   };
 }
 
-/** The dashboards in Grafana's JSON model. Their UIDs never change, so that links keep working. */
+/** Dashboard UIDs never change, so that links keep working. */
 export const dashboards = boards.map(({ uid, title, panels }) => ({
   uid,
   title,

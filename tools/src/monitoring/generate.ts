@@ -1,7 +1,4 @@
-/**
- * `node tools/src/monitoring/generate.ts` writes the rule file, runbooks, docs/alerts.md and dashboards. A test checks
- * that they are up to date.
- */
+/** `node tools/src/monitoring/generate.ts` writes the rule file, runbooks, docs/alerts.md and dashboards. */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,7 +8,7 @@ import { alerts } from './alerts.ts';
 import { dashboards } from './dashboards.ts';
 import { alertsPage, ruleFile, runbookOf, runbookPage } from './rules.ts';
 
-/** Returns the content of every generated file by its path in the repository. */
+/** Content by path in the repository. */
 export function generatedFiles(): Map<string, string> {
   const files = new Map([
     ['charts/quorum-operator/files/alerts.yaml', ruleFile()],

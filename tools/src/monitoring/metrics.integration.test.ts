@@ -84,7 +84,6 @@ beforeAll(async () => {
   for (const [name, names] of Object.entries(otherMetrics)) known.set(name, names);
 });
 
-/** Lists the unknown metrics and labels in an expression. */
 function faults(expression: string): string[] {
   const uses = usesOf(expression);
   expect(uses, `metrics in ${expression}`).not.toEqual([]);

@@ -1,5 +1,3 @@
-/** Runs the chart's OpenTelemetry configuration in a real collector (collector/otelcol.ts). */
-
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +26,6 @@ const env = {
 };
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Renders the chart's configuration to a file. */
 async function configuration(sink: string, ...more: string[]): Promise<string> {
   const values = ['kind=OpenTelemetry', `sink=${sink}`, ...more].flatMap((one) => [
     '--set',
@@ -62,7 +59,6 @@ function writeContainerLog(place: string, container: string, name: string, lines
   writeFileSync(join(place, 'pods', pod, container, name), text);
 }
 
-/** Runs a collector until the callback resolves, then kills it. */
 async function withCollector(config: string, check: () => Promise<unknown>): Promise<void> {
   const args = ['--config', config, '--feature-gates=stanza.synchronousLogEmitter'];
   const collector = spawn(await ensureCollector(() => {}), args, { env, stdio: 'ignore' });
@@ -87,7 +83,6 @@ interface Written {
   }[];
 }
 
-/** Reads the lines and their attributes from the file sink. */
 function linesOf(file: string) {
   return existsSync(file) ? linesIn(readFileSync(file, 'utf8').split('\n').slice(0, -1)) : [];
 }

@@ -37,7 +37,6 @@ interface Node {
   readonly metricsPort: number;
 }
 
-/** The interface that the real and the stand-in network share. */
 interface Network {
   readonly nodes: readonly Node[];
   call<T>(node: Node, method: string, params?: readonly unknown[]): Promise<T>;
@@ -184,7 +183,7 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
       { stdio: 'ignore' },
     );
     globalThis.process.once('exit', () => server.kill('SIGKILL'));
-    await network.until('Prometheus answers', 30, async () => (await fetch(`http://127.0.0.1:${port}/-/ready`)).ok);
+    await network.until('Prometheus to be ready', 30, async () => (await fetch(`http://127.0.0.1:${port}/-/ready`)).ok);
   }
 
   afterAll(async () => {
@@ -242,7 +241,11 @@ describe.each(kinds)('consensus alerts in Prometheus, on $name', ({ skipped, spe
     const head = await network.blockNumber(network.nodes[0]!);
     await network.run(network.nodes[2]!);
     await network.run(network.nodes[3]!);
-    await network.until('blocks again', 180, async () => (await network.blockNumber(network.nodes[0]!)) > head + 1);
+    await network.until(
+      'block production to resume',
+      180,
+      async () => (await network.blockNumber(network.nodes[0]!)) > head + 1,
+    );
     const gone = async (name: string) => {
       for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(1_000)) {
         if (!(await names()).includes(name)) return;

@@ -2,7 +2,6 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Session } from './login.ts';
 
-/** The package lists found in an image. */
 export interface Inventory {
   /** /usr/lib/os-release */
   readonly osRelease: string;

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkEngineLogin, type Session } from './login.ts';
 
-/** Runs the login check with a fake Docker whose pull fails with this message. */
 function check(stderr: string, loggedIn: boolean): Promise<boolean> {
   const session: Session = {
     engine: 'docker',

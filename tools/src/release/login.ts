@@ -24,7 +24,7 @@ export interface Session {
   readonly run: typeof run;
 }
 
-/** Returns the flags for engine commands that contact the registry. Docker configures this in its daemon. */
+/** Docker takes this setting from its daemon, not from a flag. */
 export function transportFlags({ engine, registry }: Session): string[] {
   return engine === 'podman' && registry.plainHttp ? ['--tls-verify=false'] : [];
 }

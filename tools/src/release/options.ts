@@ -24,7 +24,7 @@ export interface Registry {
 
 export interface ReleaseOptions {
   readonly registry: Registry;
-  /** Absolute path of the output directory. */
+  /** Absolute path. */
   readonly out: string;
   readonly version?: string;
   readonly pullSecret?: string;
@@ -38,10 +38,7 @@ const PATH_SEGMENT = /^[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*$/;
 /** SemVer without build metadata, since an image tag cannot contain "+". */
 const VERSION = /^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-(?!0\d+(\.|$))[-\w]+(\.(?!0\d+(\.|$))[-\w]+)*)?$/;
 
-/**
- * @param cwd base directory of a relative `--out`
- * @throws Error that names the option and its valid values
- */
+/** Resolves a relative `--out` against `cwd`. An error names the option and its valid values. */
 export function parseOptions(args: string[], cwd: string): ReleaseOptions {
   const text = { type: 'string' } as const;
   const { values, positionals } = parseArgs({

@@ -4,7 +4,7 @@ import { choosePlatforms } from './platforms.ts';
 
 const [AMD, ARM] = ['linux/amd64', 'linux/arm64'];
 
-/** Chooses platforms with a fake arm64 engine that can run programs for `runs`. */
+/** A fake arm64 engine that can run programs for the platforms in `runs`. */
 function choose(runs: string[], bases: 'official' | 'local', wanted?: string[]) {
   const build = async ({ platform = '' }: BuildOptions) => {
     if (!runs.includes(platform)) throw new Error('exec format error');

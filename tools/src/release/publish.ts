@@ -26,7 +26,6 @@ export async function publishIndex(
   return `${reference}@${digest}`;
 }
 
-/** Pushes a packaged chart to `oci://PREFIX/quorum-operator`. */
 export async function publishChart(session: Session, helm: string, archive: string): Promise<void> {
   const { prefix, host } = session.registry;
   await session.run(helm, ['push', archive, `oci://${prefix}`, ...(await helmFlags(session))]).catch((error: Error) => {

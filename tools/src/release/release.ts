@@ -41,7 +41,6 @@ interface Work extends PlatformChoice {
   readonly log: Log;
 }
 
-/** Builds and pushes a release, and writes its files to `options.out`. */
 export async function release(options: ReleaseOptions, log: Log): Promise<Release> {
   const { out, registry, pullSecret } = options;
   const scratch = await mkdtemp(join(tmpdir(), 'quorum-release-'));
@@ -125,10 +124,7 @@ function publishImages(work: Work): Promise<InventoriedImage[]> {
   });
 }
 
-/**
- * Publishes install.yaml and the SBOM as an ordinary image, which every registry accepts and every mirroring tool
- * copies.
- */
+/** An ordinary image, because every registry accepts one and every mirroring tool copies it. */
 async function publishFiles({ engine, session, version, scratch }: Work, out: string): Promise<string> {
   const context = await mkdtemp(join(scratch, 'files-'));
   const names = ['install.yaml', 'sbom.cdx.json'];

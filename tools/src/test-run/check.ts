@@ -6,7 +6,6 @@ export interface CheckResult {
   readonly passed: boolean;
 }
 
-/** The static checks. Their output is passed through. */
 const checks: { name: string; command: string; args: string[] }[] = [
   { name: 'types (tsc)', command: 'tsc', args: ['--noEmit', '-p', 'tsconfig.json'] },
   { name: 'format and lint (biome)', command: 'biome', args: ['ci', '--error-on-warnings', '.'] },

@@ -1,7 +1,4 @@
-/**
- * A journal of test results with one JSON line per file. Each is written when its file finishes, so an interrupted run
- * loses none.
- */
+/** One JSON line per test file, written when the file finishes, so an interrupted run loses no result. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
@@ -34,10 +31,7 @@ export function readResults(journal: string): Map<string, FileResult> {
   return results;
 }
 
-/**
- * Returns the release tier's journal for the checked-out commit, or undefined if the tree is dirty or not a Git
- * repository.
- */
+/** The release tier's journal for HEAD, or undefined if the tree is dirty or not a Git repository. */
 export async function journalOfCommit(checkout: string): Promise<string | undefined> {
   const git = async (...args: string[]): Promise<string | undefined> =>
     (await run('git', args, { cwd: checkout }).catch(() => undefined))?.stdout.trim();

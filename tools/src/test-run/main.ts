@@ -23,7 +23,7 @@ function section(title: string, lines: readonly string[]): void {
   for (const line of lines) output.line(line);
 }
 
-/** Returns the files of each selected project that has any. @throws if a named file is in none of the projects */
+/** Files by selected project, without empty projects. Throws if a named file is in none of them. */
 function selectFiles({ tier, parts, files }: Options): Map<Project, string[]> {
   const matches = (file: string, name: string): boolean => file.includes(relative(repository, name));
   const isSelected = (file: string): boolean => files.length === 0 || files.some((name) => matches(file, name));
@@ -62,7 +62,7 @@ async function checks(): Promise<Tally> {
   return sum((await runChecks(output.line)).map(({ name, passed }) => (passed ? { passed: 1 } : { failed: [name] })));
 }
 
-/** @returns whether the run passed */
+/** Returns whether the run passed. */
 async function main(options: Options): Promise<boolean> {
   const { tier } = options;
   if (tier === 'release') process.env.QUORUM_NIGHTLY = '1';

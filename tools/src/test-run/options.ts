@@ -1,4 +1,3 @@
-/** The command line of `npm test`, `npm run test:full` and `npm run test:release`. */
 import { parseArgs } from 'node:util';
 import { PROJECTS, type Project } from './projects.ts';
 import type { Tier } from './tiers.ts';
@@ -23,7 +22,6 @@ export interface Options {
   readonly restart: boolean;
 }
 
-/** @throws Error that names the wrong argument */
 export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
   const flag = { type: 'boolean', default: false } as const;
   const { values, positionals } = parseArgs({

@@ -54,7 +54,6 @@ export async function findAbsentNeeds(selection: Selection, tier: Tier, log: Log
   return absentOf(needs);
 }
 
-/** Formats a missing prerequisite and, for a package, how to install it. */
 export function absenceNotice({ name, apt }: Need): string {
   return `missing: ${name}${apt === undefined ? '' : ` (apt-get install ${apt})`}`;
 }

@@ -23,8 +23,8 @@ export type Project = keyof typeof PROJECTS;
 const CORES = availableParallelism();
 
 /**
- * Integration and API tests spend time waiting, so they get one extra worker. More would only add load. Each API worker
- * has its own server.
+ * Integration and API tests often wait, so they get one extra worker; more only add load. Each API worker has its own
+ * server.
  */
 export const WORKERS: Readonly<Record<Project, number>> = {
   unit: CORES,

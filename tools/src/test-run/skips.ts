@@ -26,7 +26,6 @@ export function excuseFor({ file, title }: Skip, absent: readonly Need[]): Need 
   return absent.find(({ titles, files }) => titles?.test(title) || files?.some((path) => file.startsWith(path)));
 }
 
-/** Returns the first missing prerequisite that keeps a file from starting. */
 export function blockerOf(project: Project, file: string, absent: readonly Need[]): Need | undefined {
   return absent.find(({ blocks }) => blocks?.includes(project) || blocks?.includes(file));
 }

@@ -1,4 +1,3 @@
-/** Formats the summary at the end of a run. */
 import type { FileResult } from './journal.ts';
 import type { Tally } from './tally.ts';
 

@@ -10,7 +10,6 @@ export interface Tally {
 
 const LONGEST_REASON = 600;
 
-/** A failure's message without its stack, on one line. */
 function failureSummary(message = 'no reason given'): string {
   const [reason = ''] = message.split(/\n\s+at /);
   return reason.replace(/\s+/g, ' ').slice(0, LONGEST_REASON);

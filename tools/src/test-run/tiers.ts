@@ -26,7 +26,7 @@ export const QUICK: readonly string[] = [
   'e2e/compatibility/*.test.ts',
 ];
 
-/** The sorted files of a project that belong to a tier, relative to the repository. */
+/** Sorted, and relative to the repository. */
 export function filesOf(project: Project, tier: Tier): string[] {
   const { include, exclude } = PROJECTS[project];
   const files = globSync(include, { cwd: repository, exclude }).sort();

@@ -1,6 +1,6 @@
 /**
- * Control target for the flood. It only drops every connection, as the gateway does for banned addresses. Prints its
- * port, and exits when stdin closes.
+ * Control target for the flood: drops every connection, as the gateway does for banned addresses. Prints its port, and
+ * exits when stdin closes.
  */
 
 import type { AddressInfo } from 'node:net';

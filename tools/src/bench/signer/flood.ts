@@ -35,7 +35,6 @@ export interface FloodResult {
   /** Wall-clock rate relative to no flood. */
   readonly wallRatio: number;
   readonly flood: FloodCounts & { readonly perSecond: number };
-  /** Counts of the control run. */
   readonly control: FloodCounts & { readonly perSecond: number };
 }
 
@@ -79,7 +78,6 @@ export async function measureFlood(
   };
 }
 
-/** Accumulates the samples of a signing method during floods at one target. */
 class Flooded {
   readonly #method: SigningMethod;
   readonly #signatures: number;
@@ -91,7 +89,7 @@ class Flooded {
     this.#signatures = signatures;
   }
 
-  /** @returns dropped connections per second */
+  /** Returns dropped connections per second. */
   async measure(target: Target, perSecond?: number): Promise<number> {
     const flood = startFlood(target, perSecond);
     const sample = await this.#method.measure(this.#signatures);

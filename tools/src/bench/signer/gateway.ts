@@ -28,13 +28,11 @@ export interface GatewayMethods {
   readonly send: SigningMethod;
   /** Sends eth_signTransaction from a separate process. */
   readonly generator: Generator;
-  /** Opens a session, which costs one password derivation. */
+  /** Costs one password derivation. */
   openSession(): Promise<void>;
   /** Process IDs of the gateway, followed by its descendants. */
   readonly processes: readonly number[];
-  /** Makes the gateway collect garbage. */
   collect(): Promise<void>;
-  /** The gateway's port and CA certificate. */
   readonly target: { readonly port: number; readonly caFile: string };
   /** CPU seconds of Postgres since its start. Postgres is not in `processes`. */
   databaseCpuSeconds(): number;

@@ -7,7 +7,6 @@ import { Connections, type Endpoint } from '../connections.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
 import { inParallel } from '../parallel.ts';
 
-/** The target and the request template. */
 export interface GeneratorStart {
   readonly endpoint: Endpoint;
   readonly connections: number;
@@ -38,7 +37,7 @@ async function all(send: Send, count: number, inFlight: number): Promise<Generat
   return { wallSeconds: (performance.now() - started) / 1000 };
 }
 
-/** @returns rates in calls, not requests. Calls in a batch share its latency. */
+/** Rates count calls, not requests. Calls in a batch share its latency. */
 async function atRate(
   send: Send,
   { perSecond, seconds, batch }: Exclude<GeneratorRun, { count: number }>,

@@ -7,14 +7,14 @@ import type { GeneratorResult, GeneratorRun, GeneratorStart } from './generator-
 
 /** Sends requests from a separate process; see generator-main.ts. */
 export interface Generator {
-  /** Sends at a fixed rate without waiting for responses. @param batch calls per JSON-RPC batch */
+  /** Sends at a fixed rate without waiting for responses. `batch` is the number of calls per request. */
   open(perSecond: number, seconds: number, batch?: number): Promise<OpenLoop>;
-  /** Sends as fast as the gateway responds, on all connections. @returns elapsed seconds */
+  /** Sends as fast as the gateway responds, on all connections. Returns the elapsed seconds. */
   closed(count: number): Promise<number>;
   stop(): Promise<void>;
 }
 
-/** Starts the generator, which opens its connections before the first run. */
+/** The generator opens its connections before the first run. */
 export function startGenerator(start: GeneratorStart): Generator {
   const program = fileURLToPath(new URL('./generator-main.ts', import.meta.url));
   const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit'] });

@@ -117,7 +117,6 @@ async function inProcess(device: NetworkHsm, token: TestToken, log: (line: strin
   }
 }
 
-/** Returns the median and the worst p99 of the rounds. */
 function tail(middle: string, worst: string, rounds: readonly OpenLoop[]): Figure[] {
   const values = rounds.map(({ p99 }) => p99);
   return [
@@ -220,6 +219,5 @@ async function derivingAt(perSecond: number, gateway: GatewayMethods): Promise<D
 
 const residentOf = (pid: number) =>
   Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
-/** Total resident memory of the gateway's processes. */
 const residentMib = (pids: readonly number[]) => pids.map(residentOf).reduce((sum, each) => sum + each, 0);
 const memory = (pids: readonly number[]) => `${pids.map((pid) => residentOf(pid).toFixed(0)).join(' + ')} MiB`;

@@ -1,4 +1,3 @@
-/** Cost of one round of one signing method. */
 export interface Sample {
   readonly signatures: number;
   /** Summed over all processes of the method. */
@@ -9,7 +8,6 @@ export interface Sample {
 export const cpuMicroseconds = ({ cpuSeconds, signatures }: Sample): number => (cpuSeconds / signatures) * 1e6;
 export const rate = ({ wallSeconds, signatures }: Sample): number => signatures / wallSeconds;
 
-/** Adds two samples of the same method. */
 export function addSamples(first: Sample | undefined, second: Sample): Sample {
   if (first === undefined) return second;
   return {
@@ -19,7 +17,7 @@ export function addSamples(first: Sample | undefined, second: Sample): Sample {
   };
 }
 
-/** Measures work that produces `signatures` signatures. @param cpu returns the CPU seconds used so far */
+/** `cpu` returns the CPU seconds used so far. */
 export async function sample(signatures: number, cpu: () => number, work: () => Promise<void>): Promise<Sample> {
   const [cpuBefore, before] = [cpu(), performance.now()];
   await work();

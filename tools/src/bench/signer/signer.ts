@@ -30,15 +30,10 @@ const COUNTS: Record<MethodName, number> = {
 };
 /** Times that the methods alternate within a round, because a busy host's speed varies by the second. */
 const TURNS = 5;
-/**
- * Warm-up as a multiple of a round, to open connections. Long-running code gets more, so that V8 fully optimizes it.
- */
+/** Warm-up as a multiple of a round, to open connections. Long-running code gets more, for V8 to optimize it. */
 const WARM_UP = 0.5;
 const WARM_UP_COMPILED = 4;
-/**
- * Unmeasured fraction of a turn that each method runs first, so that it does not pay for the previous method's caches
- * and garbage.
- */
+/** Fraction of a turn that runs unmeasured first, to absorb the previous method's caches and garbage. */
 const SETTLE = 0.25;
 const COMPILED: ReadonlySet<MethodName> = new Set(['signOnly', 'transaction', 'https', 'send']);
 

@@ -17,7 +17,6 @@ import type { EthersStart } from './ethers-main.ts';
 import { type Sample, sample } from './sample.ts';
 import { CHAIN_ID, DATA, GAS, TO } from './transactions.ts';
 
-/** One method of signing with the same token. */
 export interface SigningMethod {
   measure(signatures: number): Promise<Sample>;
   stop(): Promise<void>;
@@ -68,10 +67,7 @@ export async function inProcessMethods(token: TestToken): Promise<InProcess> {
   };
 }
 
-/**
- * Signs with ethers (ethers-main.ts). The token must be unpacked. @param article derive a key and log in for each
- * request
- */
+/** Signs with ethers-main.ts. The token must be unpacked. With `article`, each request derives a key and logs in. */
 export function ethersMethod(token: TestToken, article: boolean): SigningMethod {
   const program = fileURLToPath(new URL('./ethers-main.ts', import.meta.url));
   const env = { ...process.env, SOFTHSM2_CONF: softHsmConfigFile(token.options.softhsm!.directory) };

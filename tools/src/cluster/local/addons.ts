@@ -24,7 +24,6 @@ export interface DaemonSet extends KubeObject {
   status?: { numberReady: number };
 }
 
-/** An object and the API path under which it is applied. */
 export interface Manifest {
   path: string;
   object: BuiltIn | ClusterRole | ClusterRoleBinding | DaemonSet | StorageClass;
@@ -107,7 +106,7 @@ const corefile = ({ domain, port }: ClusterDns): string => `.:${port} {
 }
 `;
 
-/** Cluster DNS. `program` is the path of coredns on the host. */
+/** `program` is the path of coredns on the host. */
 export function dnsManifests(program: string, dns: ClusterDns): Manifest[] {
   const { labels, namespace } = dns;
   const metadata = { name: 'coredns', namespace };
@@ -165,7 +164,7 @@ function corednsPod(program: string): PodSpec {
   };
 }
 
-/** The NetworkPolicy agent's DaemonSet. `program` is the agent's path on the host. */
+/** `program` is the path of the NetworkPolicy agent on the host. */
 export function networkPolicyManifests(program: string): Manifest[] {
   const metadata = { name: 'kube-network-policies', namespace: 'kube-system' };
   const labels = { 'k8s-app': 'kube-network-policies' };

@@ -10,7 +10,6 @@ export type Hierarchies =
   /** One hierarchy per controller. `hybrid` is the mount of an additional unified hierarchy without controllers. */
   | { version: 1; mounts: string[]; hybrid?: string };
 
-/** Parses the host's cgroup layout from the text of /proc/self/mountinfo. */
 export function parseHierarchies(mountinfo: string): Hierarchies {
   const mounts: string[] = [];
   let unified: string | undefined;
@@ -47,7 +46,7 @@ export async function createCgroups(layout: Hierarchies, name: string): Promise<
   }
 }
 
-/** Delegates all controllers to child cgroups. With v2, a child has only the controllers that its parent enables. */
+/** With v2, a child cgroup has only the controllers that its parent enables. */
 async function enableControllers(): Promise<void> {
   const readList = async (file: string) => (await readFile(join(ROOT, file), 'utf8')).trim().split(' ');
   const enabled = await readList('cgroup.subtree_control');

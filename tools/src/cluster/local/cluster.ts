@@ -87,7 +87,7 @@ export async function localUp(name: string, log: Log, options: LocalOptions = {}
   });
 }
 
-/** Stops all processes of the cluster and deletes its data. Does nothing if the cluster does not exist. */
+/** Does nothing if the cluster does not exist. */
 export async function localDown(name: string, log: Log): Promise<void> {
   const paths = layout(name);
   await withLock(
@@ -101,13 +101,11 @@ export async function localDown(name: string, log: Log): Promise<void> {
   );
 }
 
-/** Returns a `ctr images` runner for each node. */
 async function imagesOfNodes(state: ClusterState): Promise<Images[]> {
   const additional = additionalNodes(layout(state.name), state.nodes - 1);
   return [undefined, ...(await Promise.all(additional.map(nodeInitPid)))].map((first) => imagesOf(state.anchor, first));
 }
 
-/** Imports docker-archive tarballs into each node's containerd, skipping image names that it already has. */
 export async function localLoadImages(state: ClusterState, archives: readonly ImageFile[]): Promise<void> {
   for (const images of await imagesOfNodes(state)) await loadImages(images, archives);
 }
@@ -144,9 +142,7 @@ async function remove(paths: Layout): Promise<void> {
   await rm(paths.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
 }
 
-/**
- * Kills the pid namespace's init process. The kernel then kills the other processes and removes mounts and networks.
- */
+/** Kills the pid namespace's init. The kernel then kills the other processes, and removes mounts and networks. */
 async function stop(paths: Layout): Promise<void> {
   const state = await readState(paths.state);
   if (state) {

@@ -36,7 +36,6 @@ export const COMPONENTS: readonly Component[] = [
   'volume-provisioner',
 ];
 
-/** Returns the command line of a node component. */
 export function nodeCommand(component: NodeComponent, paths: NodeLayout, programs: Programs): string[] {
   switch (component) {
     case 'containerd':
@@ -61,7 +60,6 @@ export function nodeCommand(component: NodeComponent, paths: NodeLayout, program
   }
 }
 
-/** Returns the command line of a component. */
 export function command(component: Component, paths: Layout, programs: Programs): string[] {
   switch (component) {
     case 'etcd':

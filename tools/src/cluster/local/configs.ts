@@ -10,12 +10,10 @@ export interface RuntimePaths {
   ptp: string;
 }
 
-/** Writes the configuration files of the control plane into the cluster's folder. */
 export async function writeConfigs(paths: Layout): Promise<void> {
   await writeFile(paths.auditPolicy, auditPolicy({ reads: 'service-accounts' }));
 }
 
-/** Writes the configuration files of a node's components into the node's folder. */
 export async function writeNodeConfigs(paths: NodeLayout, runtime: RuntimePaths, domain: string): Promise<void> {
   const files = {
     'resolv.conf': '', // pods with dnsPolicy Default get no name server, so no query leaves the cluster

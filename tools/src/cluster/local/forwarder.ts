@@ -2,10 +2,8 @@ import { appendFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { pathToFileURL } from 'node:url';
 
-/** File descriptor of the listening socket that the forwarder inherits. */
 export const LISTENER_FD = 3;
 
-/** Pipes two sockets into each other. An error or close on either destroys the other. */
 export function join(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],

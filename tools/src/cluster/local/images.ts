@@ -10,8 +10,7 @@ import { CONTAINERD_SOCKET, type NodeLayout, PAUSE_IMAGE } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
 /**
- * Builds and caches the pause image from the host's catatonit. catatonit also reaps orphans, which pods with a shared
- * process namespace need.
+ * Builds the pause image from the host's catatonit, which also reaps orphans in pods that share a process namespace.
  */
 export async function pauseImage(catatonit: string): Promise<string> {
   const hash = createHash('sha256')
@@ -35,7 +34,7 @@ export async function pauseImage(catatonit: string): Promise<string> {
 /** Runs `ctr images` against one node's containerd and returns its output. */
 export type Images = (...args: string[]) => Promise<string>;
 
-/** `first` is the init process of an additional node; see namespaces.ts. */
+/** Addresses the first node, or the additional node whose init process has the given pid. */
 export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
   return async (...args) => {
     const ctr = ['ctr', '--address', CONTAINERD_SOCKET, '--namespace', 'k8s.io', 'images', ...args];

@@ -21,7 +21,7 @@ export const KUBE_DNS: ClusterDns = {
   port: 53,
 };
 export const REGION = 'local';
-/** Returns a node's zone. Each node has its own. */
+/** One zone per node. */
 export const zone = (index: number): string => `local-${String.fromCharCode('a'.charCodeAt(0) + index)}`;
 export const PROVISIONER = 'quorum-operator.io/local-volumes';
 export const STORAGE_CLASS = 'standard';
@@ -40,11 +40,9 @@ export interface NodeLayout {
   index: number;
   node: string;
   address: string;
-  /** CIDR of the node's pods. */
   podRange: string;
   /** Cgroup below the root of each hierarchy. */
   cgroup: string;
-  /** Folder of the components' logs. */
   logs: string;
   /** Folder of the components' pid files. The pids are those of the cluster's pid namespace. */
   pids: string;
@@ -87,7 +85,6 @@ export function layout(name: string): Layout {
   };
 }
 
-/** Returns the layouts of the nodes after the first, each in a subfolder of the cluster's folder. */
 export function additionalNodes({ name, directory }: Layout, count: number): NodeLayout[] {
   return Array.from({ length: count }, (_, at) => nodeLayout(name, at + 1, join(directory, 'nodes', `${at + 2}`)));
 }

@@ -53,8 +53,8 @@ export async function startAnchor(
 }
 
 /**
- * Returns a command prefix that enters a cluster's first node or, with `first`, the additional node whose init process
- * has that pid in the cluster's pid namespace.
+ * Command prefix that enters a cluster's first node, or the additional node whose init process has the given pid in the
+ * cluster's pid namespace.
  */
 export function inside(anchor: ProcessIdentity, first?: number): string[] {
   const enter = ['nsenter', '--target', `${anchor.pid}`, '--mount', '--pid', '--net', '--uts', '--ipc', '--'];
@@ -100,7 +100,6 @@ export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLay
  */
 const KUBELET_SYSCTLS = { 'vm/overcommit_memory': '1', 'kernel/panic': '10', 'kernel/panic_on_oops': '1' };
 
-/** Creates the cluster's private mounts. */
 export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgroups: Hierarchies): Promise<void> {
   const mount = (...args: string[]) => runInside(inside(anchor), ['mount', ...args]);
   await prepareNodeMounts(anchor, paths);
@@ -117,7 +116,6 @@ export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgro
   }
 }
 
-/** Creates a node's private mounts. */
 export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayout, first?: number): Promise<void> {
   const place = inside(anchor, first);
   const mount = (...args: string[]) => runInside(place, ['mount', ...args]);

@@ -42,7 +42,6 @@ async function writeInto(name: string) {
   return { root, folder, copy, state };
 }
 
-/** Installs a script as `cp`, and returns a PATH that finds it first. */
 function replaceCp(root: string, script: string): string {
   writeFileSync(join(root, 'cp'), `#!/bin/sh\n${script}\n`);
   chmodSync(join(root, 'cp'), 0o755);

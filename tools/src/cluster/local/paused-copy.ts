@@ -2,9 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
-/**
- * Arguments: source folder, target folder, and the pids to pause. They are resumed however the shell or the copy exits.
- */
+/** Arguments: source folder, target folder, and the pids to pause. They resume however the script exits. */
 const SCRIPT = `
 from=$1 to=$2 tries=0
 shift 2
@@ -55,7 +53,6 @@ async function holdersOf(folder: string): Promise<number[]> {
   return pids.filter((pid, index) => holds[index] && pid !== process.pid);
 }
 
-/** Returns a file's device and inode, or undefined if the path is missing or not a regular file. */
 async function fileId(path: string): Promise<string | undefined> {
   const found = await stat(path, { bigint: true }).catch(() => undefined);
   return found?.isFile() ? `${found.dev} ${found.ino}` : undefined;

@@ -5,7 +5,6 @@ import { type Ca, type Credential, createCa } from '@quorum-operator/common/test
 import { kubeconfig } from '@quorum-operator/common/test/api-server/kubeconfig.ts';
 import { type Layout, NETWORK, type NodeLayout } from './layout.ts';
 
-/** Components that call the API server, and their identities. */
 const CLIENTS = {
   'kube-controller-manager': { commonName: 'system:kube-controller-manager' },
   'kube-scheduler': { commonName: 'system:kube-scheduler' },

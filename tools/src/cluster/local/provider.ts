@@ -4,13 +4,12 @@ import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
 import { type LocalOptions, localDown, localLoadImages, localStatus, localUp } from './cluster.ts';
 import { layout } from './layout.ts';
 
-/** Opens the named local cluster, starting it if needed. */
 export async function openLocal(name: string, log: Log, options: LocalOptions): Promise<Cluster> {
   await localUp(name, log, options);
   return localClusterHandle(name, log);
 }
 
-/** Returns a handle for the named local cluster without starting it. */
+/** Does not start the cluster. */
 export function localClusterHandle(name: string, log: Log): Cluster {
   const { kubeconfig, auditLog } = layout(name);
   return {

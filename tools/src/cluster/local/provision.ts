@@ -4,7 +4,6 @@ import type { PersistentVolumeClaim, StorageClass } from '@quorum-operator/commo
 import type { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
 import { persistentVolume, shouldProvision, volumeName } from './volumes.ts';
 
-/** Location of a cluster's volumes. */
 export interface VolumeLocation {
   /** Parent folder of all volumes. */
   readonly volumes: string;

@@ -6,7 +6,6 @@ import { isAlive, type ProcessIdentity, run, until } from '@quorum-operator/comm
 import { CONTAINERD_SOCKET, type NodeLayout } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
-/** Starts the components of one node in its namespaces, and waits for them. */
 export class Runner<Component extends string> {
   readonly #paths: NodeLayout;
   readonly #anchor: ProcessIdentity;
@@ -26,7 +25,6 @@ export class Runner<Component extends string> {
     this.#nsenter = inside(anchor, first);
   }
 
-  /** Starts a component in a new session and writes its pid file. */
   async spawn(component: Component, listener?: number): Promise<void> {
     const log = openSync(join(this.#paths.logs, `${component}.log`), 'a');
     const [program, ...rest] = [
@@ -47,7 +45,6 @@ export class Runner<Component extends string> {
     if (code !== 0) throw new Error(`${component} could not be started: ${await this.#logTail(component)}`);
   }
 
-  /** Stops a component and waits for it to exit. */
   async stop(component: Component): Promise<void> {
     const file = join(this.#paths.pids, component);
     const [command, ...rest] = [...this.#nsenter, 'sh', '-c', 'kill "$(cat "$0")"', file];
@@ -74,7 +71,7 @@ export class Runner<Component extends string> {
     if (dead) throw new Error(`${component} exited:\n${await this.#logTail(component)}`);
   }
 
-  /** Runs ctr against the node's containerd. @throws CommandError, also while containerd is starting */
+  /** Throws CommandError, also while containerd is starting. */
   async ctr(program: string, ...args: string[]): Promise<boolean> {
     const [command, ...rest] = [...this.#nsenter, program, '--address', CONTAINERD_SOCKET, ...args];
     return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 30_000 })).code === 0;
@@ -87,7 +84,7 @@ export class Runner<Component extends string> {
   }
 }
 
-/** Whether a started component is still running. Its pid belongs to the cluster's pid namespace. */
+/** The component's pid belongs to the cluster's pid namespace. */
 export async function componentAlive(paths: NodeLayout, anchor: ProcessIdentity, component: string): Promise<boolean> {
   if (!isAlive(anchor)) return false;
   const pid = await readFile(join(paths.pids, component), 'utf8').catch(() => '');

@@ -54,7 +54,7 @@ export class SnapshotDriver {
     this.#log = log;
   }
 
-  /** @param place for a local cluster, its layout */
+  /** @param place the layout of a local cluster */
   static async open(
     cluster: Pick<Cluster, 'kubectl' | 'kubeconfig'>,
     place: VolumeLocation,
@@ -85,7 +85,6 @@ export class SnapshotDriver {
     await rm(this.#folder(), { recursive: true, force: true });
   }
 
-  /** Returns the folder of one snapshot, or their parent folder. */
   #folder(uid = ''): string {
     return join(dirname(this.#location.volumes), 'snapshots', uid);
   }
@@ -161,7 +160,6 @@ export class SnapshotDriver {
     this.#log(`snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - began)} ms`);
   }
 
-  /** Provisions a claim whose data source is a snapshot, with a copy of that snapshot. */
   async #restore(claim: PersistentVolumeClaim, snapshots: readonly Snapshot[]): Promise<void> {
     const { dataSource, volumeName: bound } = claim.spec;
     if (bound || dataSource?.kind !== 'VolumeSnapshot') return;
@@ -181,7 +179,6 @@ export class SnapshotDriver {
     if (what) this.#log(`snapshots: restored ${what} from ${dataSource.name}`);
   }
 
-  /** Deletes the content and folder of a deleted snapshot, if its deletionPolicy is Delete. */
   async #reclaim({ metadata, spec }: Content, snapshots: readonly Snapshot[]): Promise<void> {
     const { driver, deletionPolicy, volumeSnapshotRef } = spec;
     if (driver !== PROVISIONER || deletionPolicy !== 'Delete') return;

@@ -16,7 +16,6 @@ export interface ClusterState {
   nodes: number;
   /** The API server's port on the host's 127.0.0.1. It is 0 until the forwarder runs. */
   port: number;
-  /** Whether startup completed. */
   ready: boolean;
 }
 

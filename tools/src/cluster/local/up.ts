@@ -75,9 +75,7 @@ export async function clusterPrograms(log: Log) {
 
 type Programs = Awaited<ReturnType<typeof clusterPrograms>>;
 
-/**
- * Starts a new cluster and loads the images on all nodes. If a component fails, the error includes the tail of its log.
- */
+/** If a component fails, the error includes the tail of its log. */
 export async function start(
   name: string,
   { nodes, images, dns }: { nodes: number; images: readonly ImageFile[]; dns: ClusterDns },
@@ -142,7 +140,7 @@ function nodeFolders(node: NodeLayout): string[] {
   ];
 }
 
-/** Sets up mounts and networking of the additional nodes. `firsts` are the pids of their init processes. */
+/** `firsts` are the pids of the additional nodes' init processes. */
 async function prepareAdditionalNodes(
   anchor: ProcessIdentity,
   paths: Layout,

@@ -5,10 +5,6 @@ import { PROVISIONER } from './layout.ts';
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 
-/**
- * Whether to provision a claim now: it has a local class, is unbound and, with WaitForFirstConsumer, has a selected
- * node.
- */
 export function shouldProvision(claim: PersistentVolumeClaim, storageClass: StorageClass): boolean {
   if (storageClass.provisioner !== PROVISIONER) return false;
   if (claim.spec.volumeName || claim.metadata.deletionTimestamp) return false;

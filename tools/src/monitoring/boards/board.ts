@@ -1,5 +1,3 @@
-/** One panel of a dashboard. */
-
 export interface Panel {
   readonly title: string;
   readonly kind?: 'timeseries' | 'stat' | 'table';

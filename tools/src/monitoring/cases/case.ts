@@ -1,4 +1,4 @@
-/** A test case for an alert: series that make it fire, the expected summary, and series that must not. */
+/** The `fires` series must fire the alert with `summary`, and the `quiet` series must not. */
 
 /** Values by series, in promtool's notation, with one sample every 15 seconds from time 0. */
 type Series = Readonly<Record<string, string>>;

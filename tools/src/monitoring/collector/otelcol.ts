@@ -14,7 +14,6 @@ const NAME = 'otelcol';
 const SOURCE = join(import.meta.dirname, 'otelcol');
 const FILES = ['main.go', 'pods.go'];
 
-/** Whether the collector is cached, or this run may build it. */
 export async function hasCollector(): Promise<boolean> {
   if (existsSync(await builtPath(NAME, SOURCE, [...FILES, ...GO_MODULE]))) return true;
   return process.env.QUORUM_NIGHTLY === '1' && (await findProgram('go')) !== undefined;
