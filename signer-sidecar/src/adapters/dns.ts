@@ -1,4 +1,3 @@
-/** Checks whether the pod's DNS servers answer. */
 import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -54,7 +53,6 @@ export class DnsWatch {
     void check();
   }
 
-  /** The `dns` field of a status response. Empty before the first result. */
   status(): { dns?: DnsStatus } {
     return this.#status ? { dns: this.#status } : {};
   }

@@ -1,4 +1,3 @@
-/** The caller of a signing request, and the proof that unlocks the organization's credential. */
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import { invalidRequest } from './errors.ts';

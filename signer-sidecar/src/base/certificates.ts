@@ -1,10 +1,8 @@
-/** Verifies client certificates against the trusted CAs and reads their role from the URI SAN. */
 import { X509Certificate } from 'node:crypto';
 import { badCertificate, type RpcError } from './errors.ts';
 
 export type CertificateRole = 'node' | 'tessera' | 'signer' | 'postgres' | 'operator' | 'monitoring' | 'backup';
 
-/** A client certificate that was verified. */
 export interface CertificateIdentity {
   role: CertificateRole;
   consortium: string;
@@ -23,7 +21,6 @@ export interface TrustedCas {
 const roles = new Set<string>(['node', 'tessera', 'signer', 'postgres', 'operator', 'monitoring', 'backup']);
 const uriPattern = /^quorum-operator:\/\/([^/]+)\/([^/]+)\/([^/]+)\/([^/]+)$/;
 
-/** Splits a PEM bundle into its certificates. */
 export function parseBundle(pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));

@@ -5,7 +5,7 @@ export function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
-/** The address of the client; `unknown` once the socket is closed. */
+/** `unknown` once the socket is closed. */
 export function clientAddress(socket: Pick<Socket, 'remoteAddress'>): string {
   return plainAddress(socket.remoteAddress ?? 'unknown');
 }

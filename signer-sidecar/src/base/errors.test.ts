@@ -1,4 +1,3 @@
-/** Tests the code, HTTP status and suggested action of every error that a client can receive. */
 import { describe, expect, test } from 'vitest';
 import { HsmError } from '../adapters/hsm/errors.ts';
 import { CredentialError } from '../adapters/sealing/types.ts';

@@ -21,7 +21,7 @@ type Collect = (options?: { type: 'major'; execution: 'sync'; flavor: 'last-reso
 let collect: Collect | undefined;
 let sinceCheck = 0;
 
-/** Enables early collection. Call it only in the gateway process. */
+/** Call only in the gateway process. */
 export function enableEarlyCollection(): void {
   setFlagsFromString('--expose-gc');
   collect = runInNewContext('gc') as Collect;

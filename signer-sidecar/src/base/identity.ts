@@ -1,8 +1,6 @@
 import type { Scopes } from './scopes.ts';
 
-/**
- * An authenticated caller. `issuer` and `subject` together identify a user for limits, idempotency keys and auditing.
- */
+/** `issuer` and `subject` together identify a user for limits, idempotency keys and auditing. */
 export interface Identity {
   /** A `ticket` is a read-only WebSocket credential issued to a token holder. */
   kind: 'token' | 'certificate' | 'ticket';
@@ -19,10 +17,7 @@ export interface Identity {
   expiresAt: number;
   /** Hash of the ticket, if the caller used one. */
   ticket?: string;
-  /**
-   * Set for another gateway of the organization. It has already rate-limited its users, and only this pod's node serves
-   * it.
-   */
+  /** Set for another gateway of the organization, which has rate-limited its users. Only this pod's node serves it. */
   isNode?: true;
 }
 

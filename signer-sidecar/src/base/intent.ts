@@ -1,5 +1,3 @@
-/** Signing requests as policies and the audit log see them. */
-
 export interface AccessListEntry {
   address: string;
   storageKeys: string[];

@@ -47,7 +47,7 @@ describe('JSON-RPC bodies', () => {
     ['['.repeat(1_000_000), -32700],
     [`{"jsonrpc":"2.0","id":1,"method":"m","params":${'['.repeat(100)}${']'.repeat(100)}}`, -32700],
     [`{"jsonrpc":"2.0","id":1,"method":"m","params":["${'['.repeat(1000)}\\"["]}`, 0],
-  ])('returns for %.60s the error code %i', (text, code) => {
+  ])('maps the body %.60s to error code %i', (text, code) => {
     expect(codeOf(text)).toBe(code);
   });
 });

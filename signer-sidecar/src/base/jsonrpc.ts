@@ -1,4 +1,3 @@
-/** Strict parsing of JSON-RPC 2.0 requests, and construction of responses. */
 import { randomUUID } from 'node:crypto';
 import { batchTooLarge, invalidRequest, parseError, type RpcError } from './errors.ts';
 import { checkJson } from './json-text.ts';

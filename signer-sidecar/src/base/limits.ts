@@ -1,5 +1,3 @@
-/** Token buckets and a count of requests in flight. Memory is bounded by evicting the least recently used bucket. */
-
 interface Bucket {
   tokens: number;
   at: number;
@@ -40,7 +38,6 @@ export class RateLimiter {
     return 0;
   }
 
-  /** Returns one token to the bucket. */
   refund(key: string): void {
     const bucket = this.#buckets.get(key);
     if (bucket !== undefined) bucket.tokens = Math.min(this.#burst, bucket.tokens + 1);

@@ -16,7 +16,6 @@ const secret = [
 ];
 const paths = secret.flatMap((name) => [`["${name}"]`, `*["${name}"]`, `*.*["${name}"]`]);
 
-/** Creates a logger that writes JSON lines to standard output, with secrets redacted. */
 export function createLogger(level: string, name: string, destination?: DestinationStream): Logger {
   const options = {
     level,

@@ -4,12 +4,9 @@ import { noteLargeMessage } from './garbage.ts';
 /** A charge up to this size may use the pool's reserve. */
 export const SMALL_BYTES = 128 * 1024;
 
-/**
- * Time that a client may take to send a message, or may pause in reading one, before its memory can go to another user.
- */
+/** Time to send a message, or to pause in reading one, before a client's memory can go to another user. */
 export const CLIENT_GRACE_MS = 10_000;
 
-/** Describes how the pool can reclaim a charge's bytes. */
 export interface Eviction {
   /** Aborts the work and releases its bytes. */
   evict(): void;
@@ -156,12 +153,10 @@ export class Charge {
     this.#pool.add(this, bytes);
   }
 
-  /** Returns bytes to the pool, at most those that are held. */
   give(bytes: number): void {
     this.force(-Math.min(bytes, this.#bytes));
   }
 
-  /** @param eviction undefined if the charge cannot be evicted */
   setEviction(eviction: Eviction | undefined): void {
     this.#pool.setEviction(this, eviction);
   }

@@ -104,9 +104,7 @@ const passed = new Set(Object.entries(reads).flatMap(([module, names]) => names.
 const local = new Set<string>(LOCAL_METHODS);
 const privates = new Set<string>(PRIVATE_METHODS);
 
-/**
- * Served by this pod's node if `spec.rpc.tracing` enables it, and never forwarded unchanged. See tracing/tracing.ts.
- */
+/** Served by this pod's node if `spec.rpc.tracing` enables it, and never forwarded unchanged. */
 export const TRACE_METHOD = 'debug_traceTransaction';
 
 /** The page that tools/src/generate/methods.ts writes from this file. */
@@ -138,7 +136,6 @@ export function refuseOverHttp(method: string): RpcError {
   );
 }
 
-/** All methods that are forwarded to a node. */
 export const PASSED_METHODS: readonly string[] = [...passed];
 
 export type MethodKind =
@@ -153,7 +150,6 @@ export function isReadOnly(method: string): boolean {
   return method === 'eth_accounts' || (passed.has(method) && method !== 'eth_sendRawTransaction');
 }
 
-/** Returns how a method is handled, or the error that refuses it. */
 export function methodKind(method: string): MethodKind {
   if (local.has(method)) return { kind: 'local', method: method as LocalMethod };
   if (privates.has(method)) return { kind: 'private', method: method as PrivateMethod };
@@ -183,7 +179,7 @@ function refusal(method: string): RpcError {
   );
 }
 
-/** Returns the metric label for a method. Unknown methods become `other`, so that clients cannot create series. */
+/** Unknown methods become `other`, so that clients cannot create metric series. */
 export function methodLabel(method: string): string {
   return passed.has(method) || local.has(method) || privates.has(method) || method === TRACE_METHOD ? method : 'other';
 }

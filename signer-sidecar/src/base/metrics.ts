@@ -1,4 +1,4 @@
-/** The gateway's metrics. Label values come from closed lists, so that clients cannot create series. */
+/** Label values come from closed lists, so that clients cannot create series. */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { methodLabel } from './methods.ts';
 
@@ -102,7 +102,6 @@ export class Metrics {
     return new Gauge({ name, help, labelNames: ['account'], registers: [this.registry] });
   }
 
-  /** Registers a gauge whose value is read at each scrape. */
   gauge(name: string, help: string, read: () => number): void {
     const gauge: Gauge = new Gauge({ name, help, registers: [this.registry], collect: () => gauge.set(read()) });
   }
@@ -136,7 +135,6 @@ export class Metrics {
     this.#policyRefusals.inc({ rule });
   }
 
-  /** Registers the metrics of the policy file. `failures` counts failed loads. */
   policies(status: () => { count: number; error?: string }, failures: () => number): void {
     this.gauge('quorum_signer_policies', 'Number of active policies.', () => status().count);
     this.gauge(

@@ -1,4 +1,3 @@
-/** The fields of GoQuorum's private transactions, as received from clients and as forwarded to a node. */
 import { z } from 'zod';
 import { invalidParams } from './errors.ts';
 
@@ -6,7 +5,6 @@ const MAX_RECIPIENTS = 256;
 /** Size limit of a private payload. The payload goes to Tessera, so the node's transaction size limit does not apply. */
 export const MAX_PRIVATE_DATA_BYTES = 1024 * 1024;
 
-/** A Tessera public key: 32 bytes in base64. */
 const tesseraKey = z
   .string()
   .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'must be a Tessera public key (32 bytes in base64)');
@@ -19,7 +17,7 @@ const privacyFlag = z.union([
   z.enum(['0x0', '0x1', '0x2', '0x3'], 'must be 0, 1, 2 or 3').transform((text) => Number(text) as 0 | 1 | 2 | 3),
 ]);
 
-/** The private fields of a transaction. null counts as absent, as it does in geth. */
+/** null counts as absent, as it does in geth. */
 export const privateFields = {
   privateFor: keys.nullish(),
   privateFrom: tesseraKey.nullish(),
@@ -58,7 +56,6 @@ export function isDefaultPrivateField(name: string, value: unknown): boolean {
   return harmless !== undefined && (value === null || harmless.includes(value));
 }
 
-/** Whether this is a field of private transactions with its exact name and a valid value. */
 export function isValidPrivateField(name: string, value: unknown): boolean {
   return Object.hasOwn(clientPrivateFields, name) && clientPrivateFields[name as keyof Fields].safeParse(value).success;
 }
@@ -128,7 +125,7 @@ function checkMandatory(privateFor: string[], flag: number, mandatoryFor: string
 
 const sendSchema = z.strictObject(clientPrivateFields);
 
-/** Reads the second parameter of eth_sendRawPrivateTransaction. @throws RpcError -32602 that names the field */
+/** Reads the second parameter of eth_sendRawPrivateTransaction. Throws RpcError -32602 naming the field. */
 export function readPrivateArgs(value: unknown): PrivateArgs {
   const parsed = sendSchema.safeParse(value ?? {});
   if (!parsed.success) {
@@ -144,7 +141,6 @@ export function readPrivateArgs(value: unknown): PrivateArgs {
   });
 }
 
-/** A private transaction's arguments, and the Tessera that stores its payload. */
 export interface PrivateSend {
   args: PrivateArgs;
   /** Name of a TesseraNode. */

@@ -1,4 +1,3 @@
-/** A REST route, as the features define it and the gateway serves it. */
 import type { z } from 'zod';
 import type { Caller } from './caller.ts';
 
@@ -33,7 +32,6 @@ export interface RestRoute<Body = unknown> {
   administrator?: 'notRequired' | 'requiredIfAnyExists';
   /** Set if the handler verifies a password, session, invitation code or PIN, and refuses disabled users itself. */
   verifiesUser?: true;
-  /** Absent if the route takes no body. */
   body?: z.ZodType<Body>;
   handle(request: RestRequest<Body>): Promise<RestResponse>;
 

@@ -1,4 +1,3 @@
-/** Rewords schema validation issues for clients. */
 import type { z } from 'zod';
 
 const kinds: Record<string, string> = {

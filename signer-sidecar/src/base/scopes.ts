@@ -21,7 +21,6 @@ function parse(scope: string): { module: string; method: string } | undefined {
 }
 
 export class Scopes {
-  /** The individual scopes, as written in the token. */
   readonly granted: readonly string[];
   readonly #exact = new Set<string>();
   readonly #modules = new Set<string>();
@@ -52,7 +51,6 @@ export class Scopes {
     return this.granted.flatMap((scope) => parse(scope) ?? []).map(({ module, method }) => `rpc://${module}_${method}`);
   }
 
-  /** @param method as in JSON-RPC, `module_method` */
   allows(method: string): boolean {
     return this.granting(method) !== undefined;
   }
@@ -81,12 +79,10 @@ export function scopesIn(claim: unknown): string[] {
   return Array.isArray(claim) ? claim.filter((item) => typeof item === 'string') : [];
 }
 
-/** The scopes in the default claims, `scope` and `scp`. */
 export function scopesOf(claims: Record<string, unknown>): Scopes {
   return new Scopes([claims.scope, claims.scp].flatMap(scopesIn));
 }
 
-/** The scope that a user must request for a denied method. */
 export function scopeFor(method: string): string {
   return `rpc://${method}`;
 }

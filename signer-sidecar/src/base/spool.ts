@@ -27,7 +27,7 @@ export class Spool {
     }
   }
 
-  /** Decodes the message and frees it. @param decode must not keep the bytes */
+  /** Decodes the message and frees it. `decode` must not keep the bytes. */
   take(decode: (bytes: Buffer) => string): string {
     try {
       if (this.#large !== undefined) return decode(Buffer.from(this.#large, 0, this.#length));

@@ -1,4 +1,4 @@
-/** Reads and watches TLS files. When a Secret changes, the kubelet swaps the whole folder through a symlink. */
+/** When a Secret changes, the kubelet swaps the whole folder through a symlink. */
 import { type FSWatcher, readFileSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -11,7 +11,6 @@ export interface TlsFiles {
   operatorCa: string;
 }
 
-/** Reads all files; throws an error that names the one that cannot be read. */
 export function readTlsFiles(files: GatewayConfig['tls']): TlsFiles {
   return {
     cert: read(files.certFile),
@@ -40,7 +39,6 @@ export class TlsWatcher {
   #settle: NodeJS.Timeout | undefined;
   #current: TlsFiles;
 
-  /** @param initial the contents that are already in use */
   constructor(
     files: GatewayConfig['tls'],
     initial: TlsFiles,
@@ -70,7 +68,6 @@ export class TlsWatcher {
     }
   }
 
-  /** Reads the files now and applies them if they changed. */
   check(): void {
     try {
       const next = readTlsFiles(this.#files);

@@ -1,4 +1,3 @@
-/** Transactions get their nonces in the order in which a client sent them. */
 import { once } from 'node:events';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';

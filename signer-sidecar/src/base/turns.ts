@@ -1,6 +1,5 @@
 /** Keeps transactions in the order in which a client sent them, while they are prepared concurrently. */
 
-/** One request's position in the queue. */
 export interface Turn {
   /** Resolves when every earlier request has queued for a nonce or finished. */
   reached: Promise<unknown>;

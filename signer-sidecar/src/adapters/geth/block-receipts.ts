@@ -1,7 +1,7 @@
 /**
- * Reads all receipts of a block in one request. GoQuorum decodes the whole block for each `eth_getTransactionReceipt`
- * (ReadTransaction in core/rawdb), which costs seconds of CPU for a full block. It has no `eth_getBlockReceipts`, but
- * its GraphQL endpoint reads the block once (ADR 0039).
+ * Reads all receipts of a block in one GraphQL request (ADR 0039). GoQuorum has no `eth_getBlockReceipts`, and decodes
+ * the whole block for each `eth_getTransactionReceipt` (ReadTransaction in core/rawdb): seconds of CPU for a full
+ * block.
  */
 import { z } from 'zod';
 

@@ -5,7 +5,6 @@ import { isDefaultPrivateField, isValidPrivateField } from '../../base/private-a
 
 const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
 
-/** Returns the transaction of a simulated call, or undefined for other methods and malformed parameters. */
 export function simulatedTransaction({
   method,
   params,

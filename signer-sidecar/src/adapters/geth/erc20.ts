@@ -1,4 +1,3 @@
-/** Encodes the ERC-20 calls that a transfer needs. */
 import { notAToken } from '../../base/errors.ts';
 import { type ChainClient, UpstreamRpcError } from './upstream.ts';
 
@@ -9,10 +8,7 @@ const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a
 
 const word = (value: string) => value.replace(/^0x/, '').toLowerCase().padStart(64, '0');
 
-/**
- * Encodes `transfer(receiver, amount)` as hex with 0x.
- * @param amount in base units
- */
+/** Returns the calldata as hex with 0x. `amount` is in base units. */
 export function transferData(receiver: string, amount: bigint): string {
   return `${SELECTOR.transfer}${word(receiver)}${word(amount.toString(16))}`;
 }
@@ -23,7 +19,6 @@ export function transferredAmount(data: string): bigint | undefined {
   return BigInt(`0x${data.slice(2 + 2 * 36, 2 + 2 * 68)}`);
 }
 
-/** Returns the recipient if the calldata is `transfer(address,uint256)`. */
 export function transferRecipient(data: string): string | undefined {
   return transferredAmount(data) === undefined ? undefined : `0x${data.slice(2 + 2 * 16, 2 + 2 * 36)}`;
 }
@@ -70,7 +65,6 @@ export interface Log {
   data: string;
 }
 
-/** Whether the logs contain a Transfer event of the token from `owner`. */
 export function hasTransferFrom(logs: readonly Log[], token: string, owner: string): boolean {
   return logs.some(
     ({ address, topics }) =>

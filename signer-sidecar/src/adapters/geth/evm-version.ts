@@ -61,10 +61,7 @@ const BALANCE_GAS = { berlin: 2_600, tangerineWhistle: 400 };
 const MEASURED_FOR_MS = 60_000;
 const measured = new WeakMap<ChainClient, { at: number; version: Promise<EvmVersion | undefined> }>();
 
-/**
- * Probes the node at most once a minute. Never rejects.
- * @returns undefined if the probes fail
- */
+/** Probes the node at most once a minute. Resolves to undefined if the probes fail. */
 export function evmVersionOf(chain: ChainClient): Promise<EvmVersion | undefined> {
   const known = measured.get(chain);
   if (known !== undefined && performance.now() - known.at < MEASURED_FOR_MS) return known.version;
@@ -110,10 +107,7 @@ interface NodeError {
   message: string;
 }
 
-/**
- * Adds the chain's EVM version to a missing-opcode error. The version is also appended to the node's message, because
- * most tools print only the message.
- */
+/** Appends the chain's EVM version to the message too, because most tools print only the message. */
 export async function withEvmVersion(chain: ChainClient, method: string, error: NodeError): Promise<UpstreamRpcError> {
   const evmVersion = await evmVersionOf(chain);
   const target =
@@ -129,7 +123,6 @@ export async function withEvmVersion(chain: ChainClient, method: string, error: 
   return explained;
 }
 
-/** Rethrows an error, adding the EVM version if it reports a missing opcode. */
 export async function rethrowWithEvmVersion(chain: ChainClient, thrown: unknown): Promise<never> {
   if (!(thrown instanceof UpstreamRpcError) || !isMissingOpcode(thrown.message)) throw thrown;
   throw await withEvmVersion(chain, String(thrown.data.method), thrown.upstream);

@@ -1,4 +1,3 @@
-/** Tests the advice added to node errors, and that it does not change how ethers, viem and web3.js classify them. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -121,7 +120,6 @@ describe('client libraries', () => {
       () => expect.unreachable('it was refused'),
       (error: Error) => error,
     );
-  /** Extracts the class, code, message and decoded data of an error and its causes. */
   const summarize = (error: unknown): unknown => {
     // web3.js turns any object in `data` into a cause. For our advice, that cause is empty.
     if (!(error instanceof Error) || error.message === 'Error') return undefined;

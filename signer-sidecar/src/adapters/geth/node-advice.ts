@@ -92,7 +92,7 @@ export function adviceOn(method: string, { code, message }: NodeError): ErrorDat
   };
 }
 
-/** Adds advice to an error response. Existing `data` is kept, because clients decode revert data from it. */
+/** Existing `data` is kept, because clients decode revert data from it. */
 export function withAdvice(method: string, response: RpcResponse): RpcResponse {
   if (!('error' in response) || typeof response.error?.message !== 'string') return response;
   const { error } = response;
@@ -100,9 +100,7 @@ export function withAdvice(method: string, response: RpcResponse): RpcResponse {
   return { ...response, error: { ...error, data: adviceOn(method, error) } };
 }
 
-/**
- * Applies `advised` to a response text, which is unchanged if nothing is added. Results can be long and are not parsed.
- */
+/** Applies `withAdvice` to a response text. Results can be long and are not parsed. */
 export function textWithAdvice(method: string, text: string): string {
   if (/"(result|error)"\s*:/.exec(text)?.[1] !== 'error') return text;
   try {

@@ -1,4 +1,3 @@
-/** Classifies a node's response to eth_sendRawTransaction. */
 import type { UpstreamResponse } from './upstream.ts';
 
 export type Outcome =
@@ -32,9 +31,7 @@ const patterns: [RegExp, Outcome['kind']][] = [
   ],
 ];
 
-/**
- * Unknown errors count as `later`: the transaction is kept and resent, and the error appears in metrics and the log.
- */
+/** Unknown errors count as `later`: the transaction is resent, and the error is logged and counted. */
 export function outcomeOf(answer: UpstreamResponse): Outcome {
   return outcome(answer, 'later');
 }

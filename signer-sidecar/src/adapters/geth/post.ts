@@ -11,9 +11,7 @@ export interface PostResponse {
   readonly text: string;
 }
 
-/**
- * Escapes JSON to ASCII. A single other character can make V8 store the whole response with two bytes per character.
- */
+/** Escapes JSON to ASCII. One other character can make V8 use two bytes per character for the whole response. */
 function escaped(json: string): Buffer {
   const escapeOne = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return Buffer.from(json.replace(/[\u0080-\uffff]/g, escapeOne));

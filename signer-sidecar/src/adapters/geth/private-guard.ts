@@ -19,7 +19,6 @@ const privateFields = new Set([
   'privacygroupid',
 ]);
 
-/** Whether `value` contains a private transaction field at any depth that a call can have. */
 export function hasPrivateFields(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null || depth > 64) return false;
   if (Array.isArray(value)) return value.some((item) => hasPrivateFields(item, depth + 1));
@@ -62,7 +61,6 @@ export function publicCallOf(params: unknown): { to: string | null; data: string
   }
 }
 
-/** Decodes the raw transaction in the first parameter. @throws RpcError */
 function rawOf(params: unknown): Uint8Array {
   const raw = Array.isArray(params) ? params[0] : undefined;
   if (typeof raw === 'string' && /^0x([0-9a-fA-F]{2})+$/.test(raw)) return Buffer.from(raw.slice(2), 'hex');
@@ -103,7 +101,6 @@ export function legacyV(raw: Uint8Array): number | undefined {
 
 const number = (bytes: Uint8Array) => bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 
-/** The nine fields of a legacy transaction. */
 function legacyFields(raw: Uint8Array): Uint8Array[] | undefined {
   if (raw.length === 0 || raw[0]! < 0xc0) return undefined;
   let at = raw[0]! < 0xf8 ? 1 : 1 + (raw[0]! - 0xf7);

@@ -13,7 +13,6 @@ interface Receipt {
 
 type Call = Parameters<ChainClient['batch']>[0][number];
 
-/** Sends a batch, halving it while the request or response is too large. */
 export async function batchWithSplitting(chain: ChainClient, calls: Call[]): Promise<UpstreamResponse[]> {
   try {
     return await chain.batch(calls);

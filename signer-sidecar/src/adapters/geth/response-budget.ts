@@ -5,9 +5,7 @@ import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
-/**
- * Size limit of all responses to one request. Parsing and writing a response takes several times its size in memory.
- */
+/** Limit for all responses to one request. Parsing and writing one takes several times its size in memory. */
 export const MAX_RESPONSE_BYTES = 32 * MIB;
 
 /** Size limit of a response to the gateway's own call, such as a full block for the ledger. */
@@ -25,7 +23,6 @@ const TINY_BYTES = 1024;
 /** A response to the gateway's own call up to this size is never refused. The connection limit bounds their total. */
 const OWN_BYTES = 512 * 1024;
 
-/** Memory accounting for one response while it is read from a node. */
 export interface MeteredRead {
   /** @returns the error if the response must be abandoned. Its bytes are then already released. */
   add(bytes: number): RpcError | undefined;
@@ -33,10 +30,7 @@ export interface MeteredRead {
   end(kept: boolean): void;
 }
 
-/**
- * Starts accounting for a response.
- * @param abort called when the response is evicted for another request
- */
+/** `abort` is called when the response is evicted for another request. */
 export type Meter = (abort: (error: RpcError) => void) => MeteredRead;
 
 /** The bytes that were read for one part of a request. */
@@ -59,13 +53,11 @@ export class ResponseBudget {
     this.#charge = pool.open(user);
   }
 
-  /** Returns the meter of the request in the current async context. */
   static current(): Meter | undefined {
     const scope = scopes.getStore();
     return scope === undefined || scope.budget.#closed ? undefined : (abort) => scope.budget.#read(scope, abort);
   }
 
-  /** Returns the user of the request in the current async context. */
   static currentUser(): string | undefined {
     const scope = scopes.getStore();
     return scope === undefined ? undefined : scope.budget.#charge.user;
@@ -90,7 +82,7 @@ export class ResponseBudget {
     }
   }
 
-  /** Charges a result that stays in memory. @throws RpcError `answer_too_large`, `memory_exhausted` */
+  /** Charges a result that stays in memory. Throws RpcError `answer_too_large` or `memory_exhausted`. */
   keep(bytes: number): void {
     const refusal = this.#take(bytes, bytes);
     if (refusal !== undefined) throw refusal;

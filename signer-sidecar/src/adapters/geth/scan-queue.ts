@@ -51,7 +51,6 @@ export class ScanQueue {
     }
   }
 
-  /** The user with the fewest running scans goes first. */
   #startNext(): void {
     if (this.#running.length >= SCAN_LIMITS.atOnce) return;
     const running = ({ user }: Waiting) => this.#running.filter((other) => other === user).length;

@@ -1,12 +1,10 @@
-/** Builds the node's status from a batch of calls to geth. */
-
 import type { NodeStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainClient, UpstreamResponse } from './upstream.ts';
 
 const MAX_AGE_MS = 2_000;
 /** Longer than geth takes to import a full block or to give up on a slow peer. */
 const STALLED_AFTER_MS = 30_000;
-/** Number of recent blocks over which sealers are counted. */
+/** In blocks. */
 const SEALERS_WINDOW = 100;
 /** Any address works: geth must open the block's public and private state and read the trie in either case. */
 const ZERO_ADDRESS = `0x${'0'.repeat(40)}`;
@@ -131,7 +129,6 @@ function describe(answer: (name: Name) => unknown): Described {
   });
 }
 
-/** The public key in an enode URL. */
 function nodeId(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }

@@ -1,4 +1,3 @@
-/** Tests node responses that exceed the gateway's size limit. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,4 @@
-/**
- * Client for one upstream node: geth on loopback, or another gateway. Carries the gateway's own calls and users' calls.
- */
+/** Client for one upstream node: geth on loopback, or another gateway. */
 import { buildConnector, errors, Pool } from 'undici';
 import {
   answerTooLarge,
@@ -42,32 +40,22 @@ export class UpstreamRpcError extends RpcError {
   }
 }
 
-/** The node operations that sending, status polling and repair use. */
 export interface ChainClient {
   /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
   call(method: string, params: unknown[]): Promise<unknown>;
-  /**
-   * Sends one HTTP request and returns a result or error per call, in order. @throws RpcError, see `isBatchTooLarge`
-   */
+  /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
   /**
    * Returns a client bound to one node, for calls whose results must be consistent, since another node may lag. Absent
    * if there is only one node.
    */
   pinned?(): ChainClient;
-  /**
-   * Reads all receipts of the block that holds a transaction. Never rejects.
-   * @returns undefined if they must be fetched one by one
-   */
+  /** Reads all receipts of the transaction's block. Never rejects: undefined means fetch them one by one. */
   blockReceipts?(transactionHash: string): Promise<BlockReceipt[] | undefined>;
 }
 
-/** Forwards users' calls to a node. */
 export interface CallForwarder {
-  /**
-   * @returns the response text
-   * @throws RpcError if the node does not respond
-   */
+  /** Returns the response text. Throws RpcError if the node does not respond. */
   pass(call: RpcCall): Promise<string>;
   passBatch(calls: RpcCall[]): Promise<RpcResponse[]>;
 }
@@ -90,13 +78,11 @@ const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessLis
 /** Limit of concurrent user reads per node. The node holds each whole response in memory. */
 const READ_CONNECTIONS = 16;
 
-/** The connection pool for a request, and the meter for its response. */
 interface Lane {
   readonly pool: Pool;
   readonly meter: Meter;
 }
 
-/** Whether the request or its response was too large, so that a smaller batch may succeed. */
 export function isBatchTooLarge(error: unknown): boolean {
   return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
 }

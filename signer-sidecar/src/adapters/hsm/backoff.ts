@@ -2,7 +2,7 @@
 export interface BackOffOptions {
   readonly firstMs: number;
   readonly maxMs: number;
-  /** A number in [0, 1); injected for tests. */
+  /** A number in [0, 1). */
   random(): number;
 }
 

@@ -7,14 +7,9 @@ const RETRY_MS = 2_000;
 /** Some modules also report "busy" when the device is gone. After this long without a signature, it counts as gone. */
 export const GONE_AFTER_MS = 20_000;
 
-/**
- * - `retry`: queue the signature again.
- * - `fail`: fail this signature only.
- * - `gone`: also replace the HSM process.
- */
+/** `retry` requeues the signature, `fail` fails it, and `gone` also replaces the HSM process. */
 export type BusyVerdict = 'retry' | 'fail' | 'gone';
 
-/** The part of a signing job that the backoff uses. */
 export interface BusyJob {
   readonly deadline: number;
   /** Set at the job's first rejection. */
@@ -27,7 +22,6 @@ export class BusyBackoff {
   /** Time of the first rejection since the last signature. */
   #since: number | undefined;
 
-  /** Milliseconds until the HSM may be called again. */
   remainingMs(now: number): number {
     return Math.max(0, this.#pauseUntil - now);
   }

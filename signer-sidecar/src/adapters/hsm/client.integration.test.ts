@@ -44,7 +44,6 @@ async function startReady(changes: Partial<HsmOptions> = {}, tuning = quick): Pr
   return started;
 }
 
-/** Returns the PIDs of this process's HSM child processes. */
 function children(): number[] {
   const found: number[] = [];
   for (const name of readdirSync('/proc').filter((entry) => /^\d+$/.test(entry))) {

@@ -19,7 +19,6 @@ interface Pending {
   readonly timer: NodeJS.Timeout;
 }
 
-/** Pending credential requests to the HSM process. */
 export class CredentialCalls {
   readonly #pending = new Map<number, Pending>();
   readonly #loggingIn: () => boolean;

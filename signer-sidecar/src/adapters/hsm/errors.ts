@@ -103,7 +103,6 @@ export function isBusy({ message }: HsmError): boolean {
   return /\(CKR_(FUNCTION_FAILED|OPERATION_ACTIVE)\)$/.test(message);
 }
 
-/** Converts an error of the native binding to an HsmError that names the PKCS#11 result and the failed step. */
 export function fromPkcs11(error: unknown, step: string): HsmError {
   if (error instanceof HsmError) return error;
   const text = error instanceof Error ? error.message : String(error);

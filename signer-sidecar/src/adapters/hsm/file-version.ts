@@ -1,6 +1,5 @@
 import { statSync } from 'node:fs';
 
-/** The version of a missing or unconfigured file. */
 export const ABSENT = 'absent';
 
 /** Returns a value that changes when the file is rewritten or its Secret volume is updated. */

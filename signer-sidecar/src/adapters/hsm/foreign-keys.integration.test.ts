@@ -1,4 +1,3 @@
-/** Tests tokens that are shared with other programs and other HSM users. */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { TokenKey } from '@quorum-operator/common/contracts/token-file.ts';

@@ -14,10 +14,7 @@ export class GoodPin {
     this.#file = file;
   }
 
-  /**
-   * Records a successful login.
-   * @param version `fileVersion` of the PIN file, taken before the file was read
-   */
+  /** `version` is the PIN file's `fileVersion`, taken before the file was read. */
   keep(version: string): void {
     this.#taken = undefined;
     if (version === ABSENT) return;
@@ -28,7 +25,6 @@ export class GoodPin {
     }
   }
 
-  /** Whether this version of the file has logged in. */
   has(version: string): boolean {
     try {
       return readFileSync(this.#file, 'utf8') === version;
@@ -58,9 +54,7 @@ export class GoodPin {
     rmSync(this.#file, { force: true });
   }
 
-  /**
-   * Restores the marker after an attempt that did not end in a refusal, for example because the token was unreachable.
-   */
+  /** Restores the marker after an attempt that was not refused, as when the token was unreachable. */
   giveBack(): void {
     if (this.#taken !== undefined) this.keep(this.#taken);
   }

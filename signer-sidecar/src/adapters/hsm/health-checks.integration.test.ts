@@ -1,7 +1,3 @@
-/**
- * Compares the token's test signatures with the audit log, using a real HSM process and a stand-in that records
- * digests.
- */
 import pino from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';

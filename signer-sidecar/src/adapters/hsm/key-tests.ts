@@ -1,11 +1,10 @@
-/** Tests each account key with one signature per login, so that users do not fund an account that cannot sign. */
+/** Tests each account key once per login, so that users do not fund an account that cannot sign. */
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { Logger } from 'pino';
 import { HsmError, type HsmErrorCode } from './errors.ts';
 import { TestDigests, type TestEntry } from './test-digests.ts';
 import type { KeyTestResult } from './types.ts';
 
-/** The logged-in token, as the tests use it. */
 export interface TestedToken {
   sign(keyId: string, digest: Uint8Array): Promise<unknown>;
   /** Runs the health check. A success also resets the pool's count of consecutive failures. */

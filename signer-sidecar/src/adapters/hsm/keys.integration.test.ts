@@ -1,4 +1,3 @@
-/** Tests key generation on real SoftHSM, and on modules that accept fewer template attributes. */
 import { rmSync } from 'node:fs';
 import {
   type ITemplate,

@@ -60,7 +60,6 @@ export function generateKey(session: Session, label: string, id: Buffer, exporta
   }
 }
 
-/** A key that the configuration names. */
 export interface ConfiguredKey {
   /** CKA_ID, hex without 0x. */
   readonly id: string;
@@ -68,7 +67,6 @@ export interface ConfiguredKey {
   readonly address?: string | undefined;
 }
 
-/** Finds the objects that match a template in this session. @throws HsmError */
 export function findObjects(session: Session, template: ITemplate): SessionObject[] {
   try {
     return [...session.find(template)];
@@ -165,7 +163,6 @@ export function readKey(session: Session, { id, address }: ConfiguredKey, label?
   };
 }
 
-/** Distinct CKA_IDs, hex. */
 function idsOf(objects: readonly SessionObject[]): string[] {
   const ids = objects.map((object) => readAttribute(object, { id: null }).id?.toString('hex') ?? '');
   return [...new Set(ids)].filter((id) => id !== '');
@@ -191,7 +188,7 @@ export function keysWithAddress(session: Session, address: string): HsmKey[] {
   return ids.flatMap((id) => readKey(session, { id, address }) ?? []);
 }
 
-/** The ids of all readable secp256k1 keys, including those of other programs. Sorted. @throws HsmError */
+/** Includes the keys of other programs. */
 export function listKeyIds(session: Session): string[] {
   return idsOf(findEc(session, ObjectClass.PUBLIC_KEY, {}).filter((object) => passes(object, onSecp256k1))).sort();
 }

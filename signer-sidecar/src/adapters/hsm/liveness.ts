@@ -1,15 +1,11 @@
 import type { HsmTuning } from './tuning.ts';
 
-/** Callbacks through which `Liveness` checks and replaces the HSM process. */
 interface LivenessCallbacks {
-  /** Whether the process is expected to respond to pings. */
   expectsPong(): boolean;
   ping(): void;
-  /** The process hangs and must be replaced. */
   hangs(why: string): void;
   /** The process has run long enough for earlier failures to be forgotten. */
   stable(): void;
-  /** Rereads the token's keys. */
   rereadKeys(): void;
   /** Makes a test signature after an idle period. */
   test(): void;
@@ -18,14 +14,12 @@ interface LivenessCallbacks {
 /** Grace period after a timeout. After a pause of the whole host, responses arrive just after their deadline. */
 const LATE_MS = 1_000;
 
-/** Monitors that the HSM process responds to pings and signs. */
 export class Liveness {
   readonly #tuning: HsmTuning;
   readonly #callbacks: LivenessCallbacks;
   #lastSigned = 0;
   #pingSent: number | undefined;
   #timers: NodeJS.Timeout[] = [];
-  /** Timer of the grace period for late responses. */
   #late: NodeJS.Timeout | undefined;
 
   constructor(tuning: HsmTuning, watched: LivenessCallbacks) {
@@ -43,7 +37,6 @@ export class Liveness {
     this.#lastSigned = performance.now();
   }
 
-  /** Starts or restarts monitoring. */
   watch(): void {
     this.pause();
     this.#pingSent = undefined;
@@ -54,7 +47,6 @@ export class Liveness {
     );
   }
 
-  /** Stops monitoring until the next `watch`. */
   pause(): void {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers = [];

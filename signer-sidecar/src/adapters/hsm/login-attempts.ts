@@ -14,7 +14,6 @@ export interface LoginAttemptParts {
   readonly fromFile: boolean;
   readonly tuning: Pick<HsmTuning, 'loginTimeoutMs' | 'loginRenewMs'>;
   readonly log: Logger;
-  /** A step missed its deadline. */
   hangs(step: LoginStep): void;
 }
 
@@ -50,14 +49,13 @@ export class LoginAttempts {
     this.#parts = parts;
   }
 
-  /** Whether a login step is running. The HSM process may then be blocked in a slow call and unable to respond. */
+  /** The HSM process may be blocked in a slow call while this is true. */
   get inProgress(): boolean {
     return this.#deadline !== undefined;
   }
 
   /**
-   * Starts a step. Each step gets the full deadline, so the number of keys does not matter.
-   * @param step undefined when the last step has finished
+   * Starts a step, or ends the last one if undefined. Each step gets the full deadline, however many keys there are.
    */
   step(step: LoginStep | undefined): void {
     clearTimeout(this.#deadline);
@@ -95,7 +93,6 @@ export class LoginAttempts {
     return unanswered === undefined ? may : 'good-unanswered';
   }
 
-  /** Records the result of C_Login. */
   tried(pin: string, refused: boolean): void {
     const { pins, goodPin, log } = this.#parts;
     this.#finish();
@@ -110,7 +107,6 @@ export class LoginAttempts {
     });
   }
 
-  /** The token accepted the PIN that was tried last. */
   loggedIn(): void {
     this.#proven = this.#lastTried;
   }
@@ -123,7 +119,6 @@ export class LoginAttempts {
     this.step(undefined);
   }
 
-  /** Stops renewing the claim on a PIN. */
   stop(): void {
     clearInterval(this.#renewal);
   }

@@ -1,4 +1,3 @@
-/** Errors for a failed login or PIN change. */
 import { CredentialError } from '../sealing/types.ts';
 import { HsmError } from './errors.ts';
 import type { MayLogIn } from './wire.ts';
@@ -18,7 +17,6 @@ const NOT_TRIED = {
     "The token did not respond to the last login and now reports a wrong PIN, so the login is not retried. Verify the PIN by logging in with the HSM vendor's tools.",
 };
 
-/** Builds the error for a login that is not attempted. */
 export function notTried(why: Exclude<MayLogIn, 'yes'>): Error {
   if (why === 'no') {
     return new CredentialError('PIN_REFUSED', 'The token has already rejected this PIN, so the login is not retried.');
@@ -26,7 +24,6 @@ export function notTried(why: Exclude<MayLogIn, 'yes'>): Error {
   return new HsmError('HSM_UNAVAILABLE', NOT_TRIED[why === 'good-before' ? 'unknown' : why]);
 }
 
-/** Maps a C_SetPIN failure to a CredentialError. */
 export function changeFailed(error: unknown): CredentialError {
   const text = error instanceof Error ? error.message : String(error);
   const result = /CKR_[A-Z0-9_]+/.exec(text)?.[0] ?? 'no PKCS#11 result';

@@ -3,11 +3,9 @@ import type { Credential } from '../sealing/sealing.ts';
 import type { HsmError } from './errors.ts';
 import type { LoginStep, MayLogIn } from './wire.ts';
 
-/** Callbacks from a login to the HSM process that runs it. */
 export interface LoginEvents {
   /** A step begins. `undefined` means that the last step has finished. */
   step(step: LoginStep | undefined): void;
-  /** The login succeeded, and these keys can sign. */
   ready(keys: readonly HsmKey[]): void;
   /** A logout begins. Pending signatures finish, and new ones are refused. */
   idle(why: string): void;
@@ -19,10 +17,7 @@ export interface LoginEvents {
   log(level: 'info' | 'warn', message: string): void;
 }
 
-/** A PIN and the token that it belongs to. */
 export type LoginCredential = Pick<Credential, 'pin' | 'tokenLabel' | 'tokenSerial'> & {
-  /**
-   * Whether a user just supplied the PIN. It is then tried even if refused before, because users' attempts are counted.
-   */
+  /** Whether a user just supplied the PIN. It is then tried even if refused before (see PinMemory). */
   readonly brought?: boolean | undefined;
 };

@@ -51,7 +51,6 @@ export class TokenLogin {
   #lockedUntil = 0;
   #stepping = false;
   #warnedOfLimit = false;
-  /** Pending decryptions, each on its own session. */
   readonly #unwrapping = new Set<Promise<Buffer>>();
   #lock: Promise<unknown> = Promise.resolve();
 
@@ -73,16 +72,12 @@ export class TokenLogin {
     return this.#token.token;
   }
 
-  /** Finds the token without logging in. @throws HsmError */
+  /** Finds the token without logging in. */
   present(): Promise<void> {
     return this.#token.open();
   }
 
-  /**
-   * Rereads the keys while signing continues.
-   * @returns undefined if logged out before the read finishes
-   * @throws HsmError
-   */
+  /** Rereads the keys while signing continues. Returns undefined if logged out meanwhile. */
   async keys(): Promise<HsmKey[] | undefined> {
     const [pool, session] = [this.#pool, this.#session];
     if (pool === undefined || session === undefined) return undefined;
@@ -106,12 +101,10 @@ export class TokenLogin {
     return keys;
   }
 
-  /** Sorted by id. */
   #wanted(session: Session): readonly ConfiguredKey[] {
     return this.#configured?.toSorted((a, b) => (a.id < b.id ? -1 : 1)) ?? listKeyIds(session).map((id) => ({ id }));
   }
 
-  /** Checks that the token is still present. @throws HsmError */
   checkPresent(): void {
     this.#token.checkPresent();
   }
@@ -307,10 +300,7 @@ export class TokenLogin {
     });
   }
 
-  /**
-   * Decrypts a key that was wrapped for the token's sealing key.
-   * @throws HsmError NOT_OPENED if the token gives no specific reason for a failure
-   */
+  /** Throws HsmError NOT_OPENED if the token gives no specific reason for a failure. */
   unwrap(wrapped: Buffer): Promise<Buffer> {
     const opening = this.#unwrap(wrapped);
     this.#unwrapping.add(opening);
@@ -330,7 +320,7 @@ export class TokenLogin {
     }
   }
 
-  /** Uses a session of its own, because a refusal may leave an operation active. @throws HsmError */
+  /** Uses its own session, because a refusal may leave an operation active. */
   keyAccess(key: KeyName, digest: Buffer | undefined): KeyAccess {
     const session = this.#openSession();
     try {
@@ -340,13 +330,12 @@ export class TokenLogin {
     }
   }
 
-  /** Returns the token's PIN length limits, in bytes. */
+  /** In bytes. */
   pinLengths(): { min: number; max: number } {
     const { minPinLen, maxPinLen } = this.#token.slot.getToken();
     return { min: minPinLen, max: maxPinLen };
   }
 
-  /** Drains pending work, then finalizes the module. */
   async stop(): Promise<void> {
     const pool = this.#pool;
     this.#pool = undefined;
@@ -356,9 +345,7 @@ export class TokenLogin {
     this.#token.close();
   }
 
-  /**
-   * Opens a session outside the pool. If the device has none left, closes an idle pool session first. @throws HsmError
-   */
+  /** Opens a session outside the pool. If the device has none left, closes an idle pool session first. */
   #openSession(): Session {
     if (this.#pool === undefined) throw new HsmError('HSM_UNAVAILABLE', 'The HSM process is starting or logged out.');
     try {

@@ -61,7 +61,7 @@ function initialize(module: Module): void {
   }
 }
 
-/** Formats a token as `accounts (serial 0042)`. Some modules, such as opencryptoki, report a blank serial number. */
+/** Some modules, such as opencryptoki, report a blank serial number. */
 export function describeToken({ label, serial }: { label: string; serial: string }): string {
   return `${label} (${serial === '' ? 'no serial' : `serial ${serial}`})`;
 }
@@ -155,7 +155,7 @@ export function login(
   return session;
 }
 
-/** Opens a read-write session. Some HSMs support no other kind. */
+/** Read-write, because some HSMs support no other kind. */
 export function openSession(slot: Slot): Session {
   try {
     return slot.open(SessionFlag.SERIAL_SESSION | SessionFlag.RW_SESSION);
@@ -164,7 +164,6 @@ export function openSession(slot: Slot): Session {
   }
 }
 
-/** Closes a session and ignores errors. */
 export function closeQuietly(session: Session): void {
   try {
     session.close();

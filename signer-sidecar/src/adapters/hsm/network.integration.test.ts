@@ -1,4 +1,3 @@
-/** Tests network HSM failures with the stand-in module, real signatures and a real HSM process. */
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -52,7 +51,6 @@ async function signAndVerify(hsm = client): Promise<void> {
   expect(recoverAddress(digest, Signature.from({ r, s, yParity }))).toBe(key.address);
 }
 
-/** Retries signing until it succeeds. */
 async function recovered(): Promise<void> {
   await vi.waitFor(() => signAndVerify(), { timeout: 30_000, interval: 30 });
 }
@@ -186,7 +184,7 @@ it('never returns a signature over the wrong digest', async () => {
   await start();
   device.control({ wrong_digest_every: 3 });
   const results = await Promise.allSettled(Array.from({ length: 60 }, () => signAndVerify()));
-  // good() asserts that a signature is valid, so any rejection must be SIGNATURE_WRONG.
+  // `signAndVerify` asserts that a signature is valid, so any rejection must be SIGNATURE_WRONG.
   for (const result of results) {
     if (result.status === 'rejected') expect(result.reason).toMatchObject({ code: 'SIGNATURE_WRONG', retryable: true });
   }

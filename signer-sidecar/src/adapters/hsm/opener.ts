@@ -24,7 +24,6 @@ import {
 } from '../sealing/types.ts';
 import type { LoginCredential } from './login-types.ts';
 
-/** The token operations that the vault uses. See hsm/login.ts. */
 export interface VaultToken {
   readonly token: { label: string; serial: string };
   login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<void>;
@@ -125,7 +124,6 @@ export class CredentialOpener {
     wipe(await this.#kdf.derive(password, salt, iterations).catch(() => undefined));
   }
 
-  /** Encrypts the organization key with a key derived from the password and a new salt. */
   async wrap(user: UserRef, key: Buffer, password: string, keyVersion: number, version: number): Promise<WrapRow> {
     const row = { keyVersion, version, iterations: this.#iterations, salt: newSalt() };
     const derived = await this.#kdf.derive(password, Buffer.from(row.salt, 'base64'), row.iterations);
@@ -161,10 +159,7 @@ export class CredentialOpener {
   }
 }
 
-/**
- * Salt for a user without a wrapped key. It is constant, so that repeated passwords are treated like an enrolled
- * user's.
- */
+/** Salt for a user without a wrapped key. Constant, so that repeated passwords behave as for an enrolled user. */
 function standInSalt({ organization, issuer, subject }: UserRef): Buffer {
   return hash('sha256', JSON.stringify([organization, issuer, subject]), 'buffer').subarray(0, 16);
 }

@@ -1,4 +1,3 @@
-/** The token Job and the gateway's HSM process on a second real module. */
 import { execFileSync } from 'node:child_process';
 import { constants, publicEncrypt, randomBytes } from 'node:crypto';
 import { join } from 'node:path';

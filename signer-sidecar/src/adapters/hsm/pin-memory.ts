@@ -20,7 +20,6 @@ export interface PinMemory {
   renew?(pin: string): Promise<boolean>;
 }
 
-/** An in-memory PinMemory for the lifetime of one gateway process. */
 export class LocalPinMemory implements PinMemory {
   readonly #refused = new Set<string>();
 

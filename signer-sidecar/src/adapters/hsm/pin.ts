@@ -7,7 +7,6 @@ import { HsmError } from './errors.ts';
 /** Earlier versions read a UTF-16 PIN file as UTF-8, and created SoftHSM tokens with the result. Their archives lack this file. */
 const marker = (softHsmDirectory: string): string => join(softHsmDirectory, 'tokens', 'decoded-pins');
 
-/** Records among new SoftHSM tokens that their PINs are the decoded text of the PIN files. */
 export function markDecodedPins(softHsmDirectory: string): void {
   writeFileSync(marker(softHsmDirectory), '', { mode: 0o600 });
 }

@@ -29,14 +29,12 @@ class FakeLibrary {
   refuseFind = false;
   /** Number of upcoming searches to reject as busy. */
   busySearches = 0;
-  /** Number of refused C_OpenSession calls. */
   refused = 0;
   /** The buffers of each signature, to which the native binding would keep raw pointers. */
   given: [input: Buffer, output: Buffer][] = [];
   #next = 1;
   #fault: string = 'good';
 
-  /** Completes the held signatures. */
   release(): void {
     for (const finish of this.held.splice(0)) finish();
   }
@@ -124,7 +122,7 @@ function handleOf(value: number): Buffer {
   return handle;
 }
 
-/** Returns the key's handle, which differs per session. */
+/** The key's handle differs per session. */
 const keyIn = (session: Buffer) => handleOf(1_000 + session.readUInt32LE(0));
 
 /** Returns the other valid signature with the same r, which an HSM produces half of the time. */
@@ -217,7 +215,6 @@ describe('a signature', () => {
     library.release();
     await Promise.all(signed);
     for (let again = 0; again < 20; again++) await sign();
-    // Later signatures reuse the same buffers.
     expect(new Set(library.given.flat()).size).toBe(4);
   });
 

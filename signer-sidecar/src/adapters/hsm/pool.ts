@@ -80,7 +80,6 @@ export class SigningPool {
     this.#computes = computes;
   }
 
-  /** Whether any signature is running or queued. */
   get busy(): boolean {
     return this.#running.size > 0 || this.#head < this.#waiting.length;
   }
@@ -100,7 +99,7 @@ export class SigningPool {
     this.#dispatch();
   }
 
-  /** Frees a session on a device that has none left. @returns whether an idle session was closed */
+  /** Frees a session on a device that has none left. Returns false if none was idle. */
   closeIdleSession(): boolean {
     return this.#sessions.closeIdle();
   }
@@ -187,7 +186,6 @@ export class SigningPool {
     else if (!this.#retry(job, error)) this.#events.broken(error);
   }
 
-  /** Replaces sessions whose signatures hang while jobs are queued. */
   #replaceHung(): void {
     if (this.#replaceTimer !== undefined || this.#sessions.hasRoom || this.#sessions.replaced >= this.#maxReplaced)
       return;
@@ -297,7 +295,6 @@ export class SigningPool {
     this.#settle();
   }
 
-  /** Retries or fails one job that a busy HSM rejected. */
   #rejected(job: SignJob, error: HsmError, startedAt: number): void {
     const verdict = this.#backoff.rejected(job, startedAt, performance.now());
     if (verdict === 'retry' && !this.#closed) {
@@ -315,7 +312,7 @@ export class SigningPool {
     } else this.#sessions.discard(signing);
   }
 
-  /** Requeues a job at the front, at most once. @returns false if the job failed instead */
+  /** Requeues a job at the front, at most once. Otherwise fails the job and returns false. */
   #retry(job: SignJob, error: HsmError): boolean {
     if (!error.retryable || job.retried || this.#closed || job.deadline <= performance.now()) {
       job.done(error, undefined, 0);

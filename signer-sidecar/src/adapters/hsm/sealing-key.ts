@@ -53,10 +53,7 @@ export function generateSealingKey(session: Session, id: Buffer, exportable = fa
   }
 }
 
-/**
- * Finds the token's sealing key, if any.
- * @throws HsmError KEY_AMBIGUOUS
- */
+/** @throws HsmError KEY_AMBIGUOUS */
 export function findSealingKey(session: Session): SealingKey | undefined {
   const privateKey = findPrivateHalf(session);
   if (privateKey === undefined) return undefined;

@@ -1,5 +1,3 @@
-/** Session limits of the HSM process, shared by the pool and by the gateway, which sizes the thread pool. */
-
 /** Maximum number of replacements for hung sessions. At 5,000 signatures per second, 1% hanging for 5 s needs 250. */
 export function spareSessions(sessions: number): number {
   return Math.max(4, sessions * 4);

@@ -11,10 +11,7 @@ export class SignFrames {
     this.#write = write;
   }
 
-  /**
-   * @param keyIndex index into the keys of the process's last `ready` message
-   * @param digest 32 bytes
-   */
+  /** `keyIndex` refers to the keys of the process's last `ready` message. `digest` is 32 bytes. */
   add(id: number, keyIndex: number, digest: Uint8Array): void {
     const { buffer, offset } = this.#records.add();
     buffer.writeUInt32BE(id, offset);
@@ -33,13 +30,11 @@ export class SignFrames {
     if (this.#records.count > 0) this.#write(this.#records.take());
   }
 
-  /** Discards unsent records after the process has exited. */
   forget(): void {
     this.#records.take();
   }
 }
 
-/** Parses a frame of signatures from the HSM process. */
 export function readSigned(payload: Buffer, signed: (id: number, signature: HsmSignature) => void): void {
   for (let offset = 0; offset + SIGNED_RECORD <= payload.length; offset += SIGNED_RECORD) {
     const hex = payload.toString('hex', offset + 4, offset + 68);

@@ -56,22 +56,18 @@ export class SigningSessions {
     this.#onLimit = onLimit;
   }
 
-  /** Number of sessions whose signature hangs. */
   get replaced(): number {
     return this.#replaced;
   }
 
-  /** Duration of the last preparation. */
   get preparationMs(): number {
     return this.#preparationMs;
   }
 
-  /** Whether `prepare` has a session to work with. */
   get hasRoom(): boolean {
     return this.#idle.length > 0 || this.#count < this.#limit;
   }
 
-  /** Milliseconds until the next preparation is due. */
   get pauseMs(): number {
     return Math.max(0, this.#pauseUntil - BURST_MS - performance.now());
   }
@@ -113,13 +109,12 @@ export class SigningSessions {
     }
   }
 
-  /** Opens a session that does not count against the limit. @throws HsmError */
+  /** Opens a session that does not count against the limit. */
   open(): SigningSession {
     const [input, output] = [Buffer.allocUnsafeSlow(32), Buffer.allocUnsafeSlow(128)];
     return { session: openSession(this.#slot), handles: [], input, output, startedAt: 0, replaced: false };
   }
 
-  /** @throws HsmError */
   findKey(signing: SigningSession, keyIndex: number): void {
     const { id, label } = this.#keys[keyIndex]!;
     signing.handles[keyIndex] ??= findPrivateKey(signing.session, id, label).handle;
@@ -133,7 +128,8 @@ export class SigningSessions {
     } catch (thrown) {
       const error = fromPkcs11(thrown, 'C_OpenSession');
       if (this.#count + this.#replaced === 0) throw error;
-      // Modules report an exhausted device with various results, so any refusal counts. Hung sessions are about to free their places.
+      // Modules report an exhausted device with various results, so any refusal counts. Hung sessions will soon be free
+      // again.
       const limit = this.#replaced > 0 ? this.#count : Math.max(1, this.#count - RESERVE);
       this.#lowered = { limit, until: performance.now() + REFUSED_MS };
       while (this.#count > limit && this.closeIdle());
@@ -149,7 +145,6 @@ export class SigningSessions {
     this.#replaced++;
   }
 
-  /** Returns a session to the idle list, or closes it if the pool is over its limit. */
   release(signing: SigningSession): void {
     if (signing.replaced) {
       signing.replaced = false;
@@ -168,7 +163,6 @@ export class SigningSessions {
     if (this.#count === 0) this.#lowered = undefined;
   }
 
-  /** Closes the least recently used idle session. @returns whether there was one */
   closeIdle(): boolean {
     const signing = this.#idle.shift();
     if (signing !== undefined) this.discard(signing);

@@ -1,4 +1,3 @@
-/** Tests slow, hung and session-limited devices, with a real HSM process and the stand-in module. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import pino from 'pino';
@@ -24,7 +23,6 @@ afterEach(async () => {
   device.remove();
 });
 
-/** @returns the ids of the keys */
 async function start(count: number, changes: Partial<HsmOptions>, tuning: Partial<HsmTuning> = {}): Promise<string[]> {
   const ids = Array.from({ length: count }, (_, index) => (0x10 + index).toString(16));
   for (const id of ids) device.addKey(TOKEN.serial, id, id);

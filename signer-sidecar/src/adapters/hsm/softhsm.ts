@@ -3,12 +3,11 @@ import { basename, join } from 'node:path';
 import { HsmError } from './errors.ts';
 import { unpack, unpackTo } from './tar.ts';
 
-/** Returns the path to set as SOFTHSM2_CONF for tokens unpacked in `directory`. */
 export function softHsmConfigFile(directory: string): string {
   return join(directory, 'softhsm2.conf');
 }
 
-/** Writes softhsm2.conf and an empty token folder; returns the token folder. */
+/** Returns the token directory, which it also creates. */
 export function writeSoftHsmConfig(directory: string): string {
   const tokens = join(directory, 'tokens');
   mkdirSync(tokens, { recursive: true, mode: 0o700 });

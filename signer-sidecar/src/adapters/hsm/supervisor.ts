@@ -29,7 +29,6 @@ import {
   type Unwrapped,
 } from './wire.ts';
 
-/** The gateway's records about its token: PIN attempts, audit entries and configured keys. */
 export interface HsmRecords {
   /** Refused PINs. Default: kept in memory by this process. */
   readonly pins?: PinMemory;
@@ -43,7 +42,6 @@ export interface HsmRecords {
   readonly testKeyIds?: readonly string[];
 }
 
-/** Keeps one HSM process running and exchanges messages with it. */
 export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #options: HsmOptions;
   readonly #log: Logger;
@@ -60,7 +58,6 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #tested: Promise<void> = Promise.resolve();
   #child: HsmChild | undefined;
   #keys: readonly HsmKey[] = [];
-  /** The keys from the most recent read of the token. */
   #observedKeys: readonly HsmKey[] = [];
   #index = new Map<string, number>();
   #ready = false;

@@ -33,7 +33,6 @@ export function packDirectory(directory: string): Promise<Buffer> {
   return pack(entries);
 }
 
-/** Writes a gzipped ustar archive. */
 export async function pack(entries: readonly ArchiveEntry[]): Promise<Buffer> {
   const checked = entries.map(({ path, kind, content }) => {
     if (Buffer.byteLength(path) > 100) throw invalid(`${path} is longer than 100 bytes`);
@@ -65,7 +64,7 @@ export async function unpack(archive: Buffer): Promise<ArchiveEntry[]> {
   return entries;
 }
 
-/** Unpacks into a folder, readable by its owner alone. @throws HsmError ARCHIVE_INVALID */
+/** @throws HsmError ARCHIVE_INVALID */
 export async function unpackTo(archive: Buffer, directory: string): Promise<void> {
   for (const entry of await unpack(archive)) {
     const target = join(directory, entry.path);

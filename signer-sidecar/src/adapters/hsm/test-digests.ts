@@ -24,7 +24,6 @@ export class TestDigests {
     this.#log = log;
   }
 
-  /** The reason why test signatures are being skipped, if any. */
   get problem(): { code: HsmErrorCode; message: string } | undefined {
     return this.#problem;
   }

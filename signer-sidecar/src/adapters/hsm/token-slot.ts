@@ -4,10 +4,9 @@ import { findSlot, openModule, reinitialize } from './module.ts';
 import { unpackSoftHsm } from './softhsm.ts';
 import type { HsmOptions } from './types.ts';
 
-/** Searches for the token before the process gives up. The supervisor starts another process later. */
+/** Search attempts before the process gives up. The supervisor starts another process later. */
 const TOKEN_ATTEMPTS = 6;
 
-/** The initialised module of the HSM process, and the slot of its token. */
 export class TokenSlot {
   readonly #options: HsmOptions;
   #module: Module | undefined;
@@ -40,14 +39,14 @@ export class TokenSlot {
     this.#slot = await findSlot(this.#module, this.token, TOKEN_ATTEMPTS);
   }
 
-  /** Prepares the module for another user's login; see `reinitialize`. @throws HsmError */
+  /** Prepares the module for another user's login. See `reinitialize`. */
   async reset(): Promise<void> {
     this.#slot = undefined;
     reinitialize(this.#module!);
     this.#slot = await findSlot(this.#module!, this.token, TOKEN_ATTEMPTS);
   }
 
-  /** Checks that the token is still present. @throws HsmError */
+  /** @throws HsmError if the token is gone */
   checkPresent(): void {
     try {
       this.#slot?.getToken();

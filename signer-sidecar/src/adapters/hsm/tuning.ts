@@ -44,10 +44,7 @@ export const defaultTuning: HsmTuning = {
 /** Caps the start timeout at four minutes. */
 const MAX_DOUBLINGS = 3;
 
-/**
- * Returns the start timeout, which doubles with each failure. On an overloaded host, killing slow starts would only add
- * load.
- */
+/** Doubles with each failure: on an overloaded host, killing slow starts would only add load. */
 export function startTimeoutAfter({ startTimeoutMs }: HsmTuning, failures: number): number {
   return startTimeoutMs * 2 ** Math.min(failures, MAX_DOUBLINGS);
 }

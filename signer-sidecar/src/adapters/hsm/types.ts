@@ -2,9 +2,7 @@ import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { CredentialOp, CredentialRequest, CredentialResults } from '../sealing/types.ts';
 import type { KeyAccess, KeyName } from './key-access.ts';
 
-/**
- * Options for reaching a token through a PKCS#11 module. They contain file names but no secrets, and are safe to log.
- */
+/** Contains file names but no secrets, and is safe to log. */
 export interface HsmOptions {
   /** Absolute path of the PKCS#11 shared library. */
   readonly modulePath: string;
@@ -42,13 +40,10 @@ export type KeyTestResult = { readonly kind: 'signs' } | { readonly kind: 'fails
 export interface HsmClient {
   /** The configured keys that the last login found; empty before the first. */
   keys(): readonly HsmKey[];
-  /**
-   * The keys from the most recent read of the token, which repeats every 30 s while logged in. If absent, use `keys`.
-   */
+  /** The keys from the latest read of the token, repeated every 30 s while logged in. If absent, use `keys`. */
   observedKeys?(): readonly HsmKey[];
   /** The latest test of the key with that CKA_ID. Keys are tested at each login. */
   keyTest?(keyId: string): KeyTestResult | undefined;
-  /** Whether the token can sign now. */
   ready(): boolean;
   /** Whether the token is present but logged out, waiting for a user session. */
   idle?(): boolean;
@@ -83,7 +78,6 @@ export interface ServiceHsm extends HsmClient {
 /** The account token's client. Its PIN comes from sealed credentials. */
 export interface AccountHsm extends HsmClient {
   idle(): boolean;
-  /** PID of the HSM process, if one is running. */
   pid(): number | undefined;
   /** A counter that changes at every logout and process exit. Credentials opened before must be opened again. */
   epoch(): number;

@@ -1,4 +1,3 @@
-/** Tests the vault in isolation, with a token that only records its logins. */
 import { randomUUID } from 'node:crypto';
 import { afterAll, expect, it } from 'vitest';
 import { ITERATIONS, KdfThread } from '../sealing/kdf.ts';

@@ -1,7 +1,4 @@
-/**
- * Handles passwords, sessions and sealed rows in the HSM process. This is the only place where a sealed PIN is
- * decrypted.
- */
+/** Handles passwords, sessions and sealed rows in the HSM process. Sealed PINs are decrypted only here. */
 import { randomBytes } from 'node:crypto';
 import { ITERATIONS, type Kdf } from '../sealing/kdf.ts';
 import {
@@ -241,7 +238,7 @@ export class Vault {
   }
 }
 
-/** @returns the version of the organization key. @throws CredentialError when the proof is not an administrator's */
+/** Returns the organization key's version. Throws CredentialError if the proof is not an administrator's. */
 function requireAdministrator({ user, organizationKey }: OpenedCredentials, proof: OpenProof): number {
   if (user.role !== 'administrator' || organizationKey.length !== KEY_BYTES) {
     throw new CredentialError('NOT_ADMINISTRATOR', "This operation requires an administrator's session.");

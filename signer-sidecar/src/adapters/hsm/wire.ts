@@ -63,7 +63,6 @@ export type ControlToParent =
   | { readonly type: 'may-log-in'; readonly pin: string; readonly brought: boolean }
   /** A login step begins. An absent `step` means that the last one has finished. */
   | { readonly type: 'login-step'; readonly step?: LoginStep | undefined }
-  /** The result of C_Login. */
   | { readonly type: 'login-tried'; readonly pin: string; readonly refused: boolean }
   | {
       readonly type: 'credential-done';
@@ -167,7 +166,6 @@ export class RecordBatch {
   }
 }
 
-/** Cuts a byte stream into frames; `push` calls back once for each complete one. */
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0);
 

@@ -54,10 +54,8 @@ export function runHsmWorker(): void {
 class Worker {
   readonly #channel: Socket;
   readonly #signed = new RecordBatch(FRAME_SIGNED, SIGNED_RECORD);
-  /** Timer that flushes batched results. */
   #flushing: NodeJS.Timeout | undefined;
   #login: TokenLogin | undefined;
-  /** Resolves the pending `may-log-in` request. */
   #mayLogIn: ((may: MayLogIn) => void) | undefined;
   #vault: Vault | undefined;
   /** Set once the gateway has acknowledged the login's keys. */
@@ -300,7 +298,6 @@ class Worker {
   }
 }
 
-/** Converts a login failure to an error that points to the PIN file. */
 function pinFileError(error: unknown, file: string): HsmError {
   if (!(error instanceof CredentialError)) return fromPkcs11(error, 'starting');
   if (error.code === 'PIN_LOCKED') return new HsmError('PIN_LOCKED', error.message);

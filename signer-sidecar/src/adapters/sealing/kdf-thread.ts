@@ -13,7 +13,6 @@ export interface DeriveResponse {
   key: Uint8Array<ArrayBuffer>;
 }
 
-/** Runs the thread until the HSM process exits. */
 export function runKdfThread(): void {
   lowerPriority();
   parentPort!.on('message', ({ password, salt, iterations }: DeriveRequest) => {

@@ -1,4 +1,3 @@
-/** Derives keys from passwords with PBKDF2-HMAC-SHA256, on a dedicated thread with a short queue. */
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
@@ -13,19 +12,17 @@ const SALT_BYTES = 16;
 /** Queue length. At about 0.15 s per derivation, the last entry waits less than five seconds. */
 export const QUEUE = 32;
 
-/** A key derivation function. Tests substitute one that counts calls. */
 export interface Kdf {
   /** @throws CredentialError KDF_BUSY if the queue is full, TAMPERED for an invalid iteration count */
   derive(password: string, salt: Buffer, iterations: number): Promise<Buffer>;
 }
 
-/** Generates a per-user salt, as base64. */
+/** Returns base64. */
 export function newSalt(): string {
   return randomBytes(SALT_BYTES).toString('base64');
 }
 
 export interface KdfOptions {
-  /** Called for each queued derivation. */
   onDerive?: () => void;
   queue?: number;
 }

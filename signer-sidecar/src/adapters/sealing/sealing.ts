@@ -24,7 +24,6 @@ type Context = readonly (string | number)[];
 
 const person = ({ organization, id, issuer, subject, role }: UserRef) => [organization, id, issuer, subject, role];
 
-/** Builds the associated data for each kind of ciphertext. */
 export const context = {
   credential: (organization: string, keyVersion: number, version: number): Context => [
     'quorum-operator credential 1',
@@ -116,7 +115,7 @@ export function encodeFields(fields: readonly Buffer[]): Buffer {
   return bytes;
 }
 
-/** @returns copies of the fields. @throws CredentialError TAMPERED */
+/** Returns copies of the fields. Throws CredentialError TAMPERED. */
 export function decodeFields(bytes: Buffer, count: number): Buffer[] {
   const fields: Buffer[] = [];
   let offset = 1;
@@ -140,7 +139,6 @@ function credentialOf([pin, label, serial, archiveKey]: Buffer[]): Credential {
   return { pin: pin!, tokenLabel: label!.toString(), tokenSerial: serial!.toString(), archiveKey: archiveKey! };
 }
 
-/** Seals fields and wipes the encoded plaintext. */
 export function sealFields(key: Buffer, bound: Context, fields: readonly Buffer[]): string {
   const plain = encodeFields(fields);
   try {
@@ -167,7 +165,6 @@ export function openCredential(key: Buffer, bound: Context, sealed: string): Cre
   return credentialOf(openFields(key, bound, sealed, 4));
 }
 
-/** A session's secrets: the credential, and for an administrator the organization key. */
 export interface SessionContent {
   readonly credential: Credential;
   /** Empty unless the user is an administrator. */

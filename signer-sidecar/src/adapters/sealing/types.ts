@@ -98,7 +98,7 @@ export interface CredentialRequests {
   invite: { proof: OpenProof; invitee: UserRef; expiresAt: number };
   redeem: { user: UserRef; invitation: InvitationRow; code: string; password: string };
   'change-password': { proof: OpenProof; newPassword: string };
-  /** Seals a new PIN. @see 'apply-pin' */
+  /** Seals a new PIN for `apply-pin`. */
   'prepare-pin': { proof: OpenProof; credentials: Credentials; version: number; pin?: string | undefined };
   /** Changes the token's PIN. With `changedAtToken`, only logs in with the new PIN. */
   'apply-pin': {
@@ -133,9 +133,7 @@ export type CredentialRequest<Op extends CredentialOp = CredentialOp> = {
 
 /** A closed set, so that the gateway can map each code to a response. */
 export type CredentialErrorCode =
-  /**
-   * The password is wrong, or the user is not enrolled or is disabled. These cases are deliberately indistinguishable.
-   */
+  /** Also for an unknown or disabled user. The cases are deliberately indistinguishable. */
   | 'WRONG_PASSWORD'
   | 'SESSION_INVALID'
   | 'INVITATION_INVALID'

@@ -1,4 +1,4 @@
-/** PGlite: Postgres inside this process, its files in a folder of the node's volume. For a single signing node. */
+/** PGlite: in-process Postgres with its files on the node's volume. Supports only a single signing node. */
 import type { PGlite } from '@electric-sql/pglite';
 import type { Logger } from 'pino';
 import { migrate } from './migrate.ts';

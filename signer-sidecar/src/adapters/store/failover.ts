@@ -1,4 +1,3 @@
-/** SQL for the recovery after a failover: which gateways have checked the new server, and the rows that it lost. */
 import type { Queries } from './store.ts';
 import { countKnown, insertTransactions, lockNonce, type NewTransaction } from './transactions.ts';
 
@@ -39,7 +38,7 @@ export async function checkIn(queries: Queries, name: string, server: string): P
   );
 }
 
-/** Removes the gateways that have not checked this server `seconds` after the first one did. @returns their names */
+/** Removes and returns the gateways that have not checked this server `seconds` after the first one did. */
 export async function dropUnchecked(queries: Queries, seconds: number): Promise<string[]> {
   const rows = await queries.query<{ name: string }>(
     `DELETE FROM gateways WHERE server <> ${SERVER}

@@ -36,7 +36,7 @@ async function ready(config: PostgresConfig, options?: PostgresOptions): Promise
   return store;
 }
 
-/** Runs concurrent queries, so that the pool opens several connections. */
+/** Makes the pool open several connections. */
 const burst = (store: Queries) => Promise.all([1, 2, 3, 4].map(() => store.query('SELECT pg_sleep(0.02)')));
 
 describe('a password', () => {

@@ -1,4 +1,3 @@
-/** Tests that the client verifies the database server's identity before sending anything. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';

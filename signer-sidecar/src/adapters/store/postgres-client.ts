@@ -1,4 +1,3 @@
-/** One connection to Postgres, direct or through a pooler. */
 import pg from 'pg';
 import { SERVER } from './failover.ts';
 import { isLoginRefusal, SilenceError } from './postgres-errors.ts';
@@ -72,9 +71,7 @@ export class PostgresClient extends pg.Client {
     await this.run({ text: this.#begin });
   }
 
-  /**
-   * Runs a statement without wrapping it. @throws Error also for a commit that a synchronous standby has not confirmed
-   */
+  /** Also throws for a commit that a synchronous standby has not confirmed. */
   async run<Row extends object>(statement: pg.QueryConfig): Promise<Row[]> {
     this.#busy = true;
     this.#ticks = 0;

@@ -1,4 +1,3 @@
-/** Classifies the errors of Postgres, of poolers and of the connection. */
 import pg from 'pg';
 
 /** Raised by the client when a query gets no response. */

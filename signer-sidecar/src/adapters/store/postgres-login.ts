@@ -1,7 +1,4 @@
-/**
- * Postgres login settings: TLS with verify-full, and a client certificate or a password. The files are read for each
- * connection.
- */
+/** The files are reread for each connection. TLS is always verify-full. */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -39,7 +36,6 @@ export class PostgresLogin {
     };
   }
 
-  /** Records whether the server accepted a password, which determines the password tried next. */
   record(password: string | undefined, answer: 'accepted' | 'refused'): void {
     if (answer === 'accepted') this.#accepted = password;
     else this.#refused = password;

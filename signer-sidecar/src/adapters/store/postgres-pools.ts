@@ -1,4 +1,3 @@
-/** Opens, monitors and replaces one gateway's database connections. */
 import pg from 'pg';
 import type { Logger } from 'pino';
 import { CONNECT_MS, PostgresClient, type Timeouts, WATCHDOG_TICKS } from './postgres-client.ts';

@@ -1,4 +1,3 @@
-/** Tests timeouts, write failures and index builds on a real Postgres server. */
 import { isDeepStrictEqual } from 'node:util';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** The signer's database on a Postgres server. It connects in the background, and again after every loss. */
+/** Connects in the background, and again after every loss. */
 import type pg from 'pg';
 import type { Logger } from 'pino';
 import { buildIndexes, mayBuildIndexes, migrate, missingIndexes } from './migrate.ts';
@@ -121,7 +121,6 @@ export class PostgresStore implements Store {
     this.#migrated = true;
   }
 
-  /** Builds missing indexes while gateways of the previous version keep running. */
   async #buildIndexes(): Promise<void> {
     const query: Queries['query'] = (sql, parameters) => this.#alone('main', sql, parameters);
     const missing = (await missingIndexes({ query })).map(({ name }) => name);
@@ -137,7 +136,6 @@ export class PostgresStore implements Store {
     });
   }
 
-  /** Runs `work` on a dedicated connection without timeouts. */
   async #withoutLimits(work: (client: pg.Client) => Promise<void>): Promise<void> {
     const client = new PostgresClient(this.#login);
     this.#builder = client;

@@ -1,4 +1,3 @@
-/** SQL about the outcomes of private transactions; see transactions/private-outcomes.ts. */
 import type { Queries } from './store.ts';
 import { type MinedTransaction, readPrivateSend } from './transactions.ts';
 
@@ -25,7 +24,6 @@ function unchecked({ id, hash, nonce, private_args: args }: Row): UncheckedTrans
   return { id, hash, nonce: Number(nonce), tessera: readPrivateSend(args)!.manager };
 }
 
-/** Lists an account's unchecked private transactions in nonce order. */
 export async function uncheckedPrivate(
   queries: Queries,
   address: string,
@@ -55,10 +53,7 @@ export async function storePrivateOutcomes(queries: Queries, receipts: MinedTran
   );
 }
 
-/**
- * @returns the name of the TesseraNode through which this user sent the private transaction, or undefined if they did
- * not send it
- */
+/** Returns the TesseraNode through which this user sent the transaction, or undefined if they did not send it. */
 export async function tesseraOfUserTransaction(
   queries: Queries,
   hash: string,

@@ -1,5 +1,3 @@
-/** The signer's database behind one small interface: Postgres, or the embedded PGlite with the same SQL. */
-
 /** Runs SQL with `$1` parameters. int8 is returned as a string or number, so read it with `Number` or `BigInt`. */
 export interface Queries {
   /**
@@ -9,7 +7,6 @@ export interface Queries {
   query<Row extends object>(sql: string, parameters?: unknown[], name?: string): Promise<Row[]>;
 }
 
-/** The queries available inside a transaction. */
 export interface Transaction extends Queries {
   /**
    * Commits each statement immediately and independently, while the transaction continues and keeps its locks. The

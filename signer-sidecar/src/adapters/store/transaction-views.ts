@@ -1,4 +1,3 @@
-/** The view of transactions for users: state, history and outcome. */
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Queries } from './store.ts';
 import { readPrivateSend } from './transactions.ts';
@@ -31,7 +30,6 @@ export interface TransactionView {
   reason?: string;
 }
 
-/** The user who requested a transaction. */
 export interface Owner {
   issuer: string;
   subject: string;
@@ -50,10 +48,7 @@ const COLUMNS = `id, hash, address, nonce, status, node, issuer, subject, accept
 
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
-/**
- * @param id the transaction's id or hash
- * @returns undefined for an unknown transaction or a filler
- */
+/** `id` may also be the hash. Returns undefined for an unknown transaction or a filler. */
 export async function transactionById(
   queries: Queries,
   id: string,
@@ -69,10 +64,7 @@ export async function transactionById(
   return { owner: { issuer: String(row.issuer), subject: String(row.subject) }, transaction: viewOf(row) };
 }
 
-/**
- * Lists the transactions of one user, or of all users, newest first. Those of one commit share a timestamp and are
- * ordered by nonce.
- */
+/** Newest first. Transactions of one commit share a timestamp and are ordered by nonce. */
 export async function listTransactions(
   queries: Queries,
   owner: Owner | undefined,

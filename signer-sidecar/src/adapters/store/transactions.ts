@@ -1,4 +1,3 @@
-/** SQL for transactions and nonces. */
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Queries } from './store.ts';
 
@@ -43,9 +42,7 @@ export interface OpenTransaction {
  */
 const UNFINISHED = "status NOT IN ('mined', 'failed', 'replaced')";
 
-/**
- * Locks the account's row until the transaction ends and returns the next nonce. A missing row is created with `seed`.
- */
+/** Locks the account's row until the transaction ends and returns the next nonce, or `seed` for a new row. */
 export async function lockNonce(queries: Queries, address: string, seed: number): Promise<number> {
   const read = () =>
     queries.query<{ next: string | number }>(
@@ -101,7 +98,6 @@ export async function insertTransactions(
   );
 }
 
-/** Marks transactions that a node accepted. */
 export async function markSent(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
     `UPDATE transactions SET status = 'sent', sent_at = now() WHERE id = ANY($1::uuid[]) AND ${UNFINISHED}`,
@@ -138,7 +134,6 @@ export async function confirmStored(queries: Queries, id: string): Promise<boole
   return (await queries.query('UPDATE transactions SET status = status WHERE id = $1 RETURNING id', [id])).length > 0;
 }
 
-/** The stored fields of a receipt. */
 export interface MinedTransaction {
   id: string;
   blockNumber: number;
@@ -328,7 +323,6 @@ export async function missingNonces(queries: Queries, address: string, from: num
   return rows.map((row) => Number(row.nonce));
 }
 
-/** Parses the `private_args` column. */
 export function readPrivateSend(column: unknown): PrivateSend | undefined {
   return typeof column === 'string' ? (JSON.parse(column) as PrivateSend) : undefined;
 }

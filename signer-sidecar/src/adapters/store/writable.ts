@@ -1,7 +1,6 @@
-/** Tests whether Postgres accepts writes. A standby and a server with a full disk still serve reads. */
+/** A standby and a server with a full disk still serve reads, so the health check must test writes. */
 import type { Queries } from './store.ts';
 
-/** SQLSTATE disk_full. */
 export const DISK_FULL = '53100';
 
 /** About 1 MiB, in a transaction that is rolled back. A single row would fit into a page that is allocated already. */
@@ -9,10 +8,7 @@ const FILL = `BEGIN;
   CREATE TABLE write_probe AS SELECT repeat('x', 1000) AS filler FROM generate_series(1, 1000);
   ROLLBACK`;
 
-/**
- * @param wasFull whether the last write hit a full disk, in which case free space is tested too
- * @throws Error if the database refuses writes
- */
+/** Throws if the database refuses writes. With `wasFull`, also tests for free space. */
 export async function assertWritable(queries: Queries, wasFull: boolean): Promise<void> {
   await queries.query(`DO $$ BEGIN
     IF current_setting('transaction_read_only') = 'on' THEN

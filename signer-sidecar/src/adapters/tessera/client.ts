@@ -19,7 +19,6 @@ const DIGEST_BYTES = 64;
 /** Tessera's message for a stored payload whose key it lacks. It comes with status 500, or with 404 from the Q2T relay. */
 export const KEY_MISSING = /^No suitable recipient keys found/;
 
-/** A payload stored in Tessera. */
 export interface StoredPayload {
   /** The payload's hash on the chain: 64 bytes, hex with 0x. */
   digest: string;
@@ -27,19 +26,15 @@ export interface StoredPayload {
   manager: string;
 }
 
-/**
- * The Tessera operations that the signer needs, served by the node's own Tessera or through another of the
- * organization's gateways.
- */
+/** Served by the node's own Tessera, or through another of the organization's gateways. */
 export interface PayloadStore {
-  /** Whether there is a Tessera to send to. */
   available(): boolean;
   /**
    * @param from the sender's public key in base64. Default: the TesseraNode's current key.
    * @throws RpcError, which never contains payload data
    */
   store(payload: Uint8Array, from: string | undefined): Promise<StoredPayload>;
-  /** Whether Tessera stores exactly this payload under the digest. @throws RpcError if Tessera does not respond */
+  /** Whether Tessera stores exactly this payload under the digest. Throws RpcError if Tessera does not respond. */
   holds(stored: StoredPayload, payload: Uint8Array): Promise<boolean>;
 }
 
@@ -56,7 +51,6 @@ export class TesseraClient implements PayloadStore {
   readonly #path: string;
   readonly #sendersFile: string | undefined;
 
-  /** @param sendersFile see SENDERS_FILE */
   constructor({ name, url, tls }: TesseraConfig, sendersFile?: string) {
     this.name = name;
     this.#sendersFile = sendersFile;

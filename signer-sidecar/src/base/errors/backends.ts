@@ -1,4 +1,3 @@
-/** Errors of the gateway's backends: node, database, audit log, HSM and Tessera. */
 import { codes, RpcError } from './rpc-error.ts';
 
 export const upstreamUnavailable = (cause: unknown) =>
@@ -13,9 +12,6 @@ export const upstreamUnavailable = (cause: unknown) =>
     { httpStatus: 502, cause },
   );
 
-/**
- * The result depends on private state, and no node that holds it is available. @param tessera name of the TesseraNode
- */
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>
   new RpcError(
     codes.internal,
@@ -28,9 +24,7 @@ export const privateStateUnavailable = (tessera: string, cause: unknown) =>
     { httpStatus: 503, cause },
   );
 
-/**
- * In an organization with several Tesseras, a gateway without its own serves only results that all of them agree on.
- */
+/** With several Tesseras in the organization, a gateway without one serves only results that all agree on. */
 export const privateStatesDiffer = (tesseras: readonly string[]) =>
   new RpcError(
     codes.internal,
@@ -44,9 +38,7 @@ export const privateStatesDiffer = (tesseras: readonly string[]) =>
     { httpStatus: 503 },
   );
 
-/**
- * The node is up but refuses a request of this size. The message uses geth's wording, which other gateways recognize.
- */
+/** Uses geth's wording, which other gateways recognize. */
 export const tooLargeForNode = () =>
   new RpcError(
     codes.invalidRequest,
@@ -150,10 +142,6 @@ export const privacyUnavailable = (cause: unknown) =>
     { httpStatus: 503, cause },
   );
 
-/**
- * A private request reuses an Idempotency-Key while Tessera, which must compare the payloads, is unavailable.
- * @param hash hash of the transaction that has the key
- */
 export const repetitionNotCompared = (hash: string, cause: unknown) =>
   new RpcError(
     codes.internal,
@@ -179,7 +167,7 @@ export const internalError = (cause: unknown) =>
     { httpStatus: 500, cause },
   );
 
-/** Converts any thrown value to an RpcError. Unexpected errors become an internal error without details. */
+/** Unexpected errors become an internal error without details. */
 export function toRpcError(error: unknown): RpcError {
   return error instanceof RpcError ? error : internalError(error);
 }

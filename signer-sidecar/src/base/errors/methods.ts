@@ -1,4 +1,3 @@
-/** Errors of filters and traces, which the gateway serves itself. */
 import { codes, RpcError } from './rpc-error.ts';
 
 /** Uses geth's message, on which web3j and viem recreate the filter. Another user's filter gets the same error. */
@@ -8,7 +7,6 @@ export const filterNotFound = () =>
     action: 'Create the filter again, and read the blocks that you missed with eth_getLogs.',
   });
 
-/** @param whose `user`: the caller is at the limit. `gateway`: the gateway's memory for filters is full. */
 export const tooManyFilters = (per: 'user' | 'gateway', limit: string) =>
   new RpcError(codes.limit, `too many filters: the limit per ${per} is ${limit}`, {
     reason: 'too_many_filters',
@@ -35,7 +33,6 @@ export const traceOfPrivate = () =>
     action: "Get the transaction's outcome with eth_getTransactionReceipt.",
   });
 
-/** @param what for example "has more than 100000 steps" */
 export const traceTooLarge = (what: string) =>
   new RpcError(codes.limit, `the trace ${what}`, {
     reason: 'answer_too_large',

@@ -1,4 +1,3 @@
-/** Errors of reading private payloads from Tessera. */
 import { codes, RpcError } from './rpc-error.ts';
 
 export const payloadsUnavailable = (cause: unknown): RpcError =>
@@ -13,7 +12,6 @@ export const payloadsUnavailable = (cause: unknown): RpcError =>
     { httpStatus: 503, cause },
   );
 
-/** @param tessera name of the TesseraNode */
 export const payloadUnreadable = (tessera: string): RpcError =>
   new RpcError(codes.server, `TesseraNode ${tessera} stores this private payload, but no longer has a key for it`, {
     reason: 'payload_unreadable',

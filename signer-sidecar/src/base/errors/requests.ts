@@ -1,4 +1,3 @@
-/** Errors about the caller or the request, raised before any backend is contacted. */
 import { codes, RpcError } from './rpc-error.ts';
 
 // --- authentication and authorization
@@ -121,7 +120,6 @@ export const bodyTooLarge = (limit: number) =>
     { httpStatus: 413 },
   );
 
-/** @param limit bytes that the parsed body may take */
 export const bodyTooComplex = (limit: number) =>
   new RpcError(
     codes.invalidRequest,
@@ -197,7 +195,6 @@ export const methodNotExposed = (method: string, why: string, action: string) =>
 export const privateRefused = (message: string, action: string) =>
   new RpcError(codes.invalidParams, message, { reason: 'private_refused', action });
 
-/** No gateway of the organization has a Tessera. */
 export const privateNotAvailable = () =>
   new RpcError(codes.invalidParams, "no Tessera is configured for this organization's gateways", {
     reason: 'private_not_available',
@@ -261,7 +258,6 @@ export const overloaded = (limit: number) =>
     { httpStatus: 503 },
   );
 
-/** @param what the resource of which this user has too many */
 export const overShare = (what: 'requests in flight' | 'WebSockets', limit: number) =>
   new RpcError(
     codes.limit,
@@ -300,7 +296,6 @@ export const nodeBusy = () =>
     { httpStatus: 503 },
   );
 
-/** @param whose `gateway`: the limit is shared with other users */
 export const tooManySubscriptions = (per: 'WebSocket' | 'gateway', limit: number) =>
   new RpcError(codes.limit, `too many subscriptions: the limit per ${per} is ${limit}`, {
     reason: 'too_many_subscriptions',

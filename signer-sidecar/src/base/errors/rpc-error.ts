@@ -1,5 +1,3 @@
-/** The gateway's error type. */
-
 /** The `data` of every gateway error. `retryable` means that the same request may succeed later. */
 export interface ErrorData {
   reason: string;

@@ -1,4 +1,3 @@
-/** Errors of decrypting sealed Tessera keys. */
 import { codes, RpcError } from './rpc-error.ts';
 
 export const keyOpeningRefused = (why: string) =>

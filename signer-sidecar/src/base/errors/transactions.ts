@@ -1,9 +1,8 @@
-/** Errors of transfers and transactions. */
 import { codes, RpcError } from './rpc-error.ts';
 
 // --- transfers
 
-/** @param found base units, or wei where `token` is empty */
+/** Amounts are in base units, or in wei where `token` is empty. */
 export const insufficientFunds = (found: { balance: bigint; onTheWay: bigint; wanted: bigint; token: string }) => {
   const { balance, onTheWay, wanted, token } = found;
   const unit = token === '' ? 'wei' : `base units of ${token}`;
@@ -31,7 +30,6 @@ export const noSuchTransaction = () =>
     { httpStatus: 404 },
   );
 
-/** The simulation reverted, so nothing was signed. */
 export const wouldRevert = (why: string, revert: object) =>
   new RpcError(
     codes.server,
@@ -79,10 +77,7 @@ export const notAToken = (token: string, what: string) =>
 export const transactionRejected = (message: string, action: string) =>
   new RpcError(codes.server, message, { reason: 'rejected', action });
 
-/**
- * Nodes refused the transaction for a minute. Until its nonce is used, a stalled node may still get it mined, so a new
- * request could duplicate it.
- */
+/** Nodes refused the transaction for a minute, but a stalled node may still get it mined until its nonce is used. */
 export const givenUp = (transactionId: string, hash: string, why: string) =>
   new RpcError(codes.server, `the transaction ${hash} was abandoned (${why}), but a node may still have it`, {
     reason: 'outcome_unknown',
@@ -92,10 +87,7 @@ export const givenUp = (transactionId: string, hash: string, why: string) =>
       "Repeat the request with the same Idempotency-Key in a few seconds. If you sent no key, check the account's nonce first.",
   });
 
-/**
- * A private transaction is sent only if its payload reached every recipient.
- * @param nodeMessage Tessera's error as the node reports it, which names the unreachable key
- */
+/** `nodeMessage` is Tessera's error as the node reports it, which names the unreachable key. */
 export const recipientUnavailable = (nodeMessage: string) =>
   new RpcError(
     codes.server,
@@ -108,7 +100,6 @@ export const recipientUnavailable = (nodeMessage: string) =>
     },
   );
 
-/** @param nodeMessage the node's refusal of a `privacyFlag` other than 0 */
 export const privacyEnhancementsDisabled = (nodeMessage: string) =>
   transactionRejected(
     nodeMessage,

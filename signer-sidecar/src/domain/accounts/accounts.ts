@@ -1,4 +1,3 @@
-/** The signer's accounts. Each is identified by its address and bound to one HSM key and one chain. */
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
@@ -17,7 +16,6 @@ export interface Account {
   exportable?: boolean;
 }
 
-/** The configured accounts, by address. */
 export class Accounts {
   readonly #byAddress: Map<string, Account>;
 
@@ -35,20 +33,16 @@ export class Accounts {
     this.#byAddress = new Map(list.map((account) => [account.address, account]));
   }
 
-  /** Lists the accounts that are not retired. */
+  /** Omits retired accounts. */
   list(): Account[] {
     return this.all().filter(({ retired }) => !retired);
   }
 
-  /** Lists all accounts, including retired ones. */
   all(): Account[] {
     return [...this.#byAddress.values()];
   }
 
-  /**
-   * @param field the request field that holds the address, for the error
-   * @throws RpcError -32602 that lists the available accounts
-   */
+  /** Throws RpcError -32602 naming the request's `field` and listing the available accounts. */
   get(address: string, field = 'from'): Account {
     const account = this.#byAddress.get(address.toLowerCase());
     if (account !== undefined && !account.retired) return account;

@@ -50,9 +50,7 @@ function accessListItem(list: AccessListEntry[]): RlpItem {
 
 const digits = (hex: string) => hex.slice(2);
 
-/**
- * Applies the EIP-2718 envelope: a type byte before the list, except for legacy transactions. @returns lower-case hex
- */
+/** The EIP-2718 envelope, as lower-case hex: a type byte before the list, except for legacy transactions. */
 function envelope(type: TransactionBody['type'], items: RlpItem[]): string {
   return `0x${type === 0 ? '' : `0${type}`}${encodeHex(items)}`.toLowerCase();
 }

@@ -1,4 +1,3 @@
-/** The HSM process on a real SoftHSM token that holds imported keys. */
 import { join } from 'node:path';
 import { computeAddress, getBytes, id, recoverAddress } from 'ethers';
 import pino from 'pino';

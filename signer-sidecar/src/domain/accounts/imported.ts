@@ -1,4 +1,3 @@
-/** Special handling of accounts whose key was imported. */
 import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
@@ -26,10 +25,7 @@ export function checkpointKeys(keys: readonly HsmKey[], accounts: readonly Accou
   });
 }
 
-/**
- * Lists the keys of active accounts, generated ones first. Those suit the health check best, because a faulty import
- * cannot have replaced them.
- */
+/** Generated keys come first: they suit the health check best, because a faulty import cannot have replaced them. */
 export function healthCheckKeyIds(accounts: SignerConfig['accounts']): string[] {
   const active = accounts.filter(({ retired }) => !retired);
   const generated = active.filter(({ imported }) => !imported);

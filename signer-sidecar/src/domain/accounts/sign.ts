@@ -1,5 +1,3 @@
-/** Signs transactions and digests in the HSM, and checks the key against the account. */
-
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { bytes } from '@quorum-operator/common/ethereum/rlp.ts';
@@ -20,7 +18,6 @@ export interface SignedTransaction {
 
 const hex = (bytes: Uint8Array) => `0x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex')}`;
 
-/** A transaction with its nonce and digest, before signing. */
 export interface UnsignedTransaction {
   body: TransactionBody;
   nonce: number;
@@ -32,7 +29,6 @@ export function unsignedTransaction(body: TransactionBody, nonce: number): Unsig
   return { body, nonce, digest: keccak256(bytes(encodeUnsigned(body, nonce))) };
 }
 
-/** Signs a transaction in the HSM with the account's key. */
 export async function signUnsigned(
   hsm: HsmClient,
   account: Account,
@@ -42,7 +38,7 @@ export async function signUnsigned(
   return { raw, hash: hex(keccak256(bytes(raw))), digest: hex(unsigned.digest) };
 }
 
-/** Like `signUnsigned`, without computing the hash. @returns the raw transaction, hex with 0x */
+/** Returns the raw transaction, hex with 0x. */
 export async function signRaw(
   hsm: HsmClient,
   account: Account,
@@ -51,10 +47,7 @@ export async function signRaw(
   return encodeSigned(body, nonce, await signDigest(hsm, account, digest));
 }
 
-/**
- * Encodes and signs a transaction. Any signature that leaves the gateway needs an audit entry first: see NonceAllocator
- * and Signer.
- */
+/** Any signature that leaves the gateway needs an audit entry first: see NonceAllocator and Signer. */
 export function signTransaction(
   hsm: HsmClient,
   account: Account,

@@ -21,10 +21,7 @@ export interface DumpHeader {
 
 const ROWS_AT_ONCE = 500;
 
-/**
- * Tables left out of the dump. The ledger tables are the largest and can be rebuilt from the chain. Gateways register
- * again.
- */
+/** Left out of the dump. The ledger is the largest part and can be rebuilt from the chain. Gateways register again. */
 const REBUILT = /^ledger_|^gateways$/;
 
 /**
@@ -67,7 +64,7 @@ function rowPrefix(table: string): string {
   return `{"t":${JSON.stringify(table)},"r":`;
 }
 
-/** Lists the schema's tables, referenced tables first. */
+/** Referenced tables come first. */
 async function tablesInOrder(queries: Queries, kind: DumpKind): Promise<string[]> {
   const found = await queries.query<{ name: string }>(
     `SELECT c.relname AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -140,7 +137,6 @@ async function definitions(
   return { before, after };
 }
 
-/** Quotes an SQL identifier. */
 export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

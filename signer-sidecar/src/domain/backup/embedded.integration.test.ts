@@ -33,7 +33,6 @@ const h2 = join(data, 'tessera.mv.db');
 const MEBIBYTE = 1024 * 1024;
 let tesseraSidecar: TesseraSidecar;
 
-/** Writes the certificate files for one role of the organization. */
 async function writeCertificate(ca: Awaited<ReturnType<typeof createCa>>, role: string) {
   const { certificatePem, keyPem } = await issueCertificate({
     ca,

@@ -1,6 +1,3 @@
-/**
- * Checks the Secrets and ConfigMaps of an archive: each key against its public key, and the genesis against its digest.
- */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
@@ -13,11 +10,7 @@ import { unpack } from '../../adapters/hsm/tar.ts';
 export type StoredData = Readonly<Record<string, string>>;
 type Expected = BackupConfig['expected'];
 
-/**
- * Checks each object that the backup should contain.
- * @param stored by path in the archive
- * @throws Error that names the object and the problem, and contains no private key data
- */
+/** `stored` is keyed by path in the archive. Errors name the object and contain no private key data. */
 export async function checkObjects(
   stored: ReadonlyMap<string, StoredData>,
   { objects, expected }: Pick<BackupConfig, 'objects' | 'expected'>,
@@ -52,7 +45,6 @@ function text(data: StoredData, key: string): string {
     .trim();
 }
 
-/** Checks that the node key matches the node's address and enode ID. */
 function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number], data: StoredData): void {
   const key = text(data, 'nodekey');
   if (!/^[0-9a-f]{64}$/i.test(key)) throw new Error(`Secret ${secret} does not contain a valid node key`);
@@ -66,10 +58,7 @@ function checkNodeKey({ secret, address, enodeId }: Expected['nodeKeys'][number]
     );
 }
 
-/**
- * Checks a Tessera key against its public key. Only the HSM can decrypt a sealed key, so only its format and declared
- * public key are checked.
- */
+/** Only the HSM can decrypt a sealed key, so only its format and declared public key are checked. */
 function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number], data: StoredData): void {
   const sealed = Object.keys(data).find((name) => name.endsWith('.json'));
   let found: string | undefined;
@@ -84,7 +73,6 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
     throw new Error(`Secret ${secret} contains the key of ${found}, but Tessera's public key is ${publicKey}`);
 }
 
-/** Checks that the CA's private key matches its certificate. */
 function checkCa(what: string, data: StoredData): void {
   let fits = false;
   try {
@@ -95,10 +83,7 @@ function checkCa(what: string, data: StoredData): void {
   if (!fits) throw new Error(`${what} does not contain a certificate with a matching private key`);
 }
 
-/**
- * Checks that the token record lists the organization's accounts, and that a SoftHSM archive unpacks. The keys cannot
- * be checked without the PINs.
- */
+/** The token's keys cannot be checked without the PINs. */
 async function checkToken({ secret, addresses }: Expected['tokens'][number], data: StoredData): Promise<void> {
   const record = text(data, 'token.json').toLowerCase();
   const missing = addresses.find((address) => !record.includes(address.toLowerCase()));

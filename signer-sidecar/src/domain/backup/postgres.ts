@@ -3,7 +3,6 @@ import type pg from 'pg';
 import { PostgresClient } from '../../adapters/store/postgres-client.ts';
 import { PostgresLogin } from '../../adapters/store/postgres-login.ts';
 
-/** Creates an unconnected client that uses verify-full and a client certificate or password. */
 export function postgresClient(source: Omit<BackupConfig['databases'][number], 'name'>): pg.Client {
   return new PostgresClient(new PostgresLogin(source));
 }

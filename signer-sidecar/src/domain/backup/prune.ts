@@ -14,9 +14,7 @@ import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { MANIFEST_FILE, newestFirst, type Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { expired } from './retention.ts';
 
-/**
- * Limit per run on deleted backups that have a VolumeSnapshot, because the termination message must name each snapshot.
- */
+/** Deleted VolumeSnapshots per run. Limited because the termination message must name each one. */
 const MAX_SNAPSHOTS = 10;
 const MAX_FAILURE_LENGTH = 400;
 
@@ -30,7 +28,7 @@ export interface Pruned {
 
 type Rules = Pick<BackupConfig, 'backup' | 'retention' | 'restoreTest' | 'known'>;
 
-/** Never rejects. @param current the backup that was just stored */
+/** Never rejects. `current` is the backup that was just stored. */
 export async function prune(destination: Destination, rules: Rules, current: Stored): Promise<Pruned> {
   const unlisted = (error: unknown) => failureOf('the backups could not be listed', error);
   try {

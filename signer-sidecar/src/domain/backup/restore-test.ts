@@ -1,4 +1,3 @@
-/** The restore test: reads the archive back from the destination and verifies its contents. */
 import { rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -125,7 +124,6 @@ class RestoreTest {
 
 /** With these settings, Postgres skips the WAL for tables created in the transaction that fills them. */
 const SETTINGS = ['wal_level = minimal', 'max_wal_senders = 0'];
-/** SQLSTATE disk_full. */
 const DISK_FULL = '53100';
 
 /** Loads a dump into a temporary database. For a signer, also verifies the audit log in it. */

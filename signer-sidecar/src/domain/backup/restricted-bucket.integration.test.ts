@@ -105,7 +105,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** Runs the backup of a day in January 2026, with a VolumeSnapshot. @returns its termination message */
+/** Runs the backup of a day in January 2026, with a VolumeSnapshot, and returns its termination message. */
 async function backup(day: number, changes: Partial<BackupConfig> = {}): Promise<Outcome> {
   const [file, log, name] = [join(folder, 'config.json'), join(folder, 'termination-log'), nameOf(day)];
   const time = `2026-01-${String(day).padStart(2, '0')}T03:00:00Z`;

@@ -1,5 +1,3 @@
-/** Produces the files of a backup, each read lazily when the archive reaches it. */
-
 import { isUtf8 } from 'node:buffer';
 import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +18,7 @@ const PIECE_BYTES = 4 * 1024 * 1024;
 /** Deadline for copying the embedded database of a Tessera that is starting or constantly writing. */
 const EMBEDDED_MS = 120_000;
 
-/** @throws BackupError SourceUnreadable, naming the source */
+/** Reads each file when the archive reaches it. Throws BackupError SourceUnreadable naming the source. */
 export async function* backupFiles(config: BackupConfig): AsyncGenerator<ArchiveFile> {
   yield* objects(config);
   const resources = readFileSync(config.resourcesFile);
@@ -145,10 +143,7 @@ async function* streamFromGateway(signer: SignerSource, path: string): AsyncGene
   }
 }
 
-/**
- * Downloads the embedded database. Retries while the file is being written, because the Tessera sidecar then aborts the
- * response.
- */
+/** Retries while the file is being written, because the Tessera sidecar then aborts the response. */
 async function databaseFile(tessera: EmbeddedSource, withinMs = EMBEDDED_MS): Promise<ArchiveFile> {
   const { name, url } = tessera;
   const agent = agentOf(tessera);

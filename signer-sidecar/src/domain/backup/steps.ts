@@ -1,4 +1,3 @@
-/** The four steps of a backup Job: copy, write, unpack and prove. */
 import { createHash } from 'node:crypto';
 import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -139,7 +138,6 @@ async function readBack(config: BackupConfig, destination: Destination): Promise
   }
 }
 
-/** Reads the backup back, runs the restore test, and only then applies retention. */
 async function tryRestore(config: BackupConfig, destination: Destination): Promise<Outcome> {
   const manifest = await readBack(config, destination);
   let restoreTriedAt: string | undefined;

@@ -18,7 +18,6 @@ afterAll(() => rmSync(token.directory, { recursive: true }));
 
 const check = (config: CheckConfig): Promise<CheckProgress> => checkModule(config, CHECK_TIMES, () => {});
 
-/** Findings other than `pass`, one line each. */
 const problems = ({ findings }: CheckProgress): string[] =>
   findings
     .filter(({ result, message }) => result !== 'pass' && message !== 'Withheld.')

@@ -18,7 +18,6 @@ interface Run {
   readonly environment: Readonly<Record<string, string>>;
   readonly times: CheckTimes;
   readonly progress: CheckProgress;
-  /** Records a finding. */
   readonly emit: Emit;
   setPin(role: TokenRole, outcome: PinOutcome): void;
 }

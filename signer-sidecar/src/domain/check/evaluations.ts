@@ -1,4 +1,3 @@
-/** Turns the probes' observations into results and advice. */
 import type { HsmKeyAttributes } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { CheckConfig, CheckFinding, TokenRole } from '@quorum-operator/common/contracts/signer-check.ts';
 import { SEPARATION_REMEDY } from '../token/separation.ts';
@@ -6,7 +5,6 @@ import type { TokenName } from './probe-messages.ts';
 
 type Evaluation = [result: CheckFinding['result'], message: string, advice?: string];
 
-/** @param exportable whether the key was generated with CKA_EXTRACTABLE */
 export function evaluateAttributes(key: HsmKeyAttributes, exportable: boolean): Evaluation {
   const wrong = Object.entries({
     'CKA_SENSITIVE is not true': !key.sensitive,
@@ -91,7 +89,6 @@ export function loadAdvice(problem: string, daemon: boolean): string {
   return `Check spec.module.config.mountPath, environment, writablePaths and egress, and ${service}.`;
 }
 
-/** Finds the token that the spec selects, or explains why there is none. */
 export function selectToken(
   tokens: readonly TokenName[],
   wanted: Pick<CheckConfig['account'], 'label' | 'serial'>,
@@ -117,7 +114,6 @@ export function selectToken(
   };
 }
 
-/** Evaluates the separation of logins before any account key exists. */
 export function evaluateSeparationWithoutKeys(oneToken: boolean): Evaluation {
   if (!oneToken) return ['pass', 'Accounts and the service key use different tokens.'];
   const message = 'Both PINs log in to the same token. The token Job tests their separation once keys exist.';

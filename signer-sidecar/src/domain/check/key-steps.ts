@@ -17,7 +17,6 @@ const SAMPLING_MS = 3_000;
 const MECHANISMS = { CKM_EC_KEY_PAIR_GEN: pkcs11.CKM_EC_KEY_PAIR_GEN, CKM_ECDSA: pkcs11.CKM_ECDSA };
 const ENABLE_ECDSA = 'Allow ECDSA on curve secp256k1 for this user. FIPS modes often disable this curve.';
 
-/** @param service a session logged in with the service PIN */
 export function checkSeparation(service: Session, { account }: CheckConfig, steps: Steps): void {
   if (account.keys.length === 0) return;
   steps.begin('separation', 'the search for account keys');
@@ -129,7 +128,7 @@ function generate(temporary: Session, exportable: boolean, steps: Steps): HsmKey
   return undefined;
 }
 
-/** @returns milliseconds per signature @throws when a signature fails or does not verify */
+/** Returns milliseconds per signature. Throws if a signature fails or does not verify. */
 function timeSignatures(temporary: Session, key: HsmKey, steps: Steps): number[] {
   const privateKey = findPrivateKey(temporary, key.id).toType<PrivateKey>();
   const publicKey = Buffer.from(key.publicKey.slice(2), 'hex');

@@ -14,7 +14,7 @@ const RISKY_FLAGS: readonly [flag: number, state: string, advice: string][] = [
   [TokenFlag.USER_PIN_COUNT_LOW, 'a wrong PIN was entered since the last login', RESET_COUNT],
 ];
 
-/** Calls C_Login at most once. @returns the logged-in session, or undefined if the step failed */
+/** Calls C_Login at most once. Returns undefined if the step failed. */
 export function loginOnce(slot: Slot, config: CheckConfig, role: TokenRole, emit: Emit): Session | undefined {
   const steps = stepsOf(emit, role);
   const fail = (message: string, advice: string): undefined => void steps.report('login', 'fail', message, advice);

@@ -27,7 +27,6 @@ export type ProbeEvent =
 
 export type Emit = (event: ProbeEvent) => void;
 
-/** Reports the progress and findings of one token's steps. */
 export interface Steps {
   begin(step: CheckStep, call: string): void;
   report(step: CheckStep, result: CheckFinding['result'], message: string, advice?: string): void;

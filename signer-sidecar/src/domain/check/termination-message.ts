@@ -3,9 +3,7 @@ import type { CheckFinding, CheckProgress } from '@quorum-operator/common/contra
 /** The kubelet keeps 4096 bytes. */
 const LIMIT_BYTES = 4_000;
 
-/**
- * Serializes the progress as JSON that fits a termination message. Long texts are shortened, and no finding is dropped.
- */
+/** Shortens long texts to fit, and never drops a finding. */
 export function terminationMessage(progress: CheckProgress): string {
   for (let length = 1_000; ; length = Math.floor(length * 0.8)) {
     const cut = (text: string): string => (text.length > length ? `${text.slice(0, length)}...` : text);

@@ -1,4 +1,3 @@
-/** Accounts, nonces, transactions, idempotency keys, audit. */
 export const sql = `
 -- An account key belongs to one chain: private transactions carry no chain id and could be replayed on another.
 CREATE TABLE accounts (

@@ -1,4 +1,3 @@
-/** Daily usage for policy limits, and the funds that unmined transactions reserve. */
 export const sql = `
 -- Wei signed for under a policy, by day; user_key is empty for all users together. Written while the account's row in
 -- nonces is locked.

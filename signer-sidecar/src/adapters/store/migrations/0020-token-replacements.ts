@@ -1,4 +1,4 @@
-/** One row per declared replacement of an HSM token, so that the gateways audit it once between them. */
+/** One row per declared replacement of an HSM token, so that only one gateway audits it. */
 export const sql: string = `
 -- id: SHA-256 of the declaration and the new serials. proven: every account key has signed on the new token.
 CREATE TABLE token_replacements (

@@ -1,4 +1,3 @@
-/** Filters that clients poll over HTTP, at any gateway of the signer. */
 export const sql = `
 -- owner: issuer and subject as a JSON array. definition and progress: JSON, see domain/filters/filter.ts. version: counts the changes of
 -- progress. polled_ms: since 1970.

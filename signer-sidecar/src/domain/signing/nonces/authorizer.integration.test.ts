@@ -1,5 +1,3 @@
-/** Tests daily limits for an account that already has transactions on the chain. */
-
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { pino } from 'pino';

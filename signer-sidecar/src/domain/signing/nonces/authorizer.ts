@@ -1,4 +1,3 @@
-/** Enforces the signing policies and writes an audit entry for each refusal. */
 import { randomUUID } from 'node:crypto';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { CommitUnknownError, type Store } from '../../../adapters/store/store.ts';
@@ -110,12 +109,10 @@ export class PolicyAuthorizer implements Authorizer {
   }
 }
 
-/** Finds a permit without a daily limit. */
 function unlimitedPermit(permits: readonly Permit[]): Permit | undefined {
   return permits.find(({ budgets }) => budgets.length === 0);
 }
 
-/** A check that must pass before anything is signed. */
 export interface Authorizer {
   /**
    * @returns the rules that allowed the request, for the audit log

@@ -1,9 +1,8 @@
-/** Claims and releases the idempotency keys of a batch, under the account's lock. */
 import type { Queries } from '../../../adapters/store/store.ts';
 import { earlierNotSettled, idempotencyConflict } from '../../../base/errors.ts';
 import type { Decision, QueuedRequest } from './nonce-batch.ts';
 
-/** Claims a batch's idempotency keys and finds the requests that repeat an earlier one. */
+/** Claims a batch's idempotency keys under the account's lock, and finds the repeated requests. */
 export async function claimKeys(
   queries: Queries,
   batch: QueuedRequest[],
@@ -53,7 +52,6 @@ export async function claimKeys(
   return { decisions, repeats };
 }
 
-/** Frees the keys of requests that failed. */
 export async function releaseKeys(
   queries: Queries,
   fresh: QueuedRequest[],

@@ -1,4 +1,3 @@
-/** Tests the available balance, net of pending transactions, against nodes at different blocks. */
 import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -38,7 +38,7 @@ export class Funds {
     this.#address = address;
   }
 
-  /** Reserves a transaction's outflow, reducing the funds for later ones. @param id the transaction's id */
+  /** Reserves a transaction's outflow, reducing the funds for later ones. */
   take(id: string, outflow: Outflow): void {
     if (outflow.native > 0n || (outflow.token?.amount ?? 0n) > 0n) this.#pending.set(id, outflow);
   }

@@ -1,7 +1,4 @@
-/**
- * Checks that run under an account's lock: the daily limits of policies, and sufficient funds for transfers. The lock
- * serializes gateways, so their decisions are consistent.
- */
+/** Checks of daily limits and funds. They run under the account's lock, so that all gateways decide consistently. */
 
 import type { Queries } from '../../../adapters/store/store.ts';
 import { DaySpending } from '../../policies/spending.ts';
@@ -18,7 +15,7 @@ export class LockedAccount {
     this.funds = new Funds(queries, address);
   }
 
-  /** Stores the charges and outflows of the signed transactions. @param signed their nonces by transaction id */
+  /** `signed` maps the ids of the signed transactions to their nonces. */
   async save(signed: ReadonlyMap<string, number>): Promise<void> {
     await this.spending.save(new Set(signed.keys()));
     await this.funds.save(signed);

@@ -39,7 +39,6 @@ export interface StoredTransaction {
   fresh: boolean;
 }
 
-/** A queued request. */
 export interface QueuedRequest {
   id: string;
   acceptedAt: string;
@@ -48,7 +47,6 @@ export interface QueuedRequest {
   reject(error: unknown): void;
 }
 
-/** The result of a batch for one request. */
 export type Decision = { stored: StoredTransaction } | { error: unknown };
 
 interface AtNonce<Transaction> {

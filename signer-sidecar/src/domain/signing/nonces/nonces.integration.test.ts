@@ -80,7 +80,6 @@ async function nonces(store: Store, hsm: MemoryHsm): Promise<number[]> {
 
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, index) => first + index);
 
-/** Asserts that each of a node's audit chains has no gap and that each entry links to the previous one. */
 async function expectAuditHolds(store: Store, node: string): Promise<void> {
   const rows = await store.query<{ writer: string; sequence: string; previous: string; hash: string; entry: string }>(
     'SELECT writer, sequence, previous, hash, entry FROM audit WHERE writer LIKE $1 ORDER BY writer, sequence',

@@ -110,7 +110,7 @@ export class NonceAllocator {
     return stored;
   }
 
-  /** The account's next nonce after the requests that are queued now. Takes no lock. @throws RpcError */
+  /** The account's next nonce after the requests that are queued now. Takes no lock. */
   async nextNonce(address: string): Promise<number> {
     await this.#queue(address).last?.catch(() => undefined);
     const [row] = await this.#store

@@ -19,7 +19,7 @@ export class RecentTransactions {
   readonly #kept = new Map<RecentBatch, { at: number; bytes: number }>();
   #bytes = 0;
 
-  /** Drops the oldest batches beyond the limits. @param now milliseconds */
+  /** Drops the oldest batches beyond the limits. `now` is in milliseconds. */
   add(batch: RecentBatch, now: number): void {
     const bytes = batch.rows.reduce((sum, { raw }) => sum + raw.length + ROW_BYTES, 0);
     for (const [oldest, kept] of this.#kept) {
@@ -31,7 +31,7 @@ export class RecentTransactions {
     this.#bytes += bytes;
   }
 
-  /** Lists the batches that were stored on another server, oldest first. */
+  /** Oldest first. */
   notOn(server: string): RecentBatch[] {
     return [...this.#kept.keys()].filter((batch) => batch.server !== server);
   }

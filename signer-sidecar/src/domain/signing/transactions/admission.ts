@@ -1,5 +1,3 @@
-/** Checks a transaction under its account's lock: daily limits and, for transfers, funds. */
-
 import { transferredAmount } from '../../../adapters/geth/erc20.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -44,7 +42,6 @@ export function admission(
   return { admit, admitted: () => admitted };
 }
 
-/** Returns the most that a transaction can take from its account. */
 export function outflowOf(body: TransactionBody): Outflow {
   const native = costOf(body);
   const amount = body.to === undefined ? undefined : transferredAmount(body.data);

@@ -1,4 +1,3 @@
-/** Tests checkpoint anchors, service token signatures and audit entries of refusals, on a real database. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -22,7 +22,6 @@ export interface AnchorOptions {
   account: Account;
   /** Interval between anchors. An anchor is sent only if there is a new checkpoint. */
   everySeconds: number;
-  /** Poll interval, in milliseconds. */
   pollMs: number;
 }
 
@@ -58,7 +57,6 @@ export class Anchorer {
     await this.#running;
   }
 
-  /** Sends an anchor if one is due and the account can sign. */
   async anchorIfDue(): Promise<(Anchor & { transaction: string }) | undefined> {
     const { hsm, store, log } = this.#context;
     if (!hsm.ready()) return undefined;

@@ -1,15 +1,7 @@
-/** Splits raw transactions into batches by size. */
-
-/**
- * Batch limit in hex characters. GoQuorum accepts requests of 5 MiB, as do gateways by default, and the JSON overhead
- * is small.
- */
+/** In hex characters. GoQuorum accepts requests of 5 MiB, as do gateways by default. */
 const MAX_LENGTH = 2_000_000;
 
-/**
- * Splits raw transactions (hex with 0x) into batches that nodes accept, in order. An oversized transaction gets its own
- * batch.
- */
+/** Keeps the order. An oversized transaction gets its own batch. */
 export function inBatches(rawTransactions: readonly string[]): string[][] {
   const batches: string[][] = [];
   let length = 0;

@@ -1,5 +1,3 @@
-/** Handles a chain that was restored from a backup and is older than the signer's database. */
-
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import type { Store } from '../../../adapters/store/store.ts';

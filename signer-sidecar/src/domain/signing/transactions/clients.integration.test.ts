@@ -1,7 +1,4 @@
-/**
- * Tests unmodified ethers, viem and web3.js against a real gateway: HTTPS, tokens, sessions, a key in SoftHSM and a
- * real EVM.
- */
+/** Tests unmodified client libraries against a real gateway, with a key in SoftHSM and a real EVM. */
 import { readFileSync, rmSync } from 'node:fs';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import {
@@ -99,7 +96,6 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
     'quorum-session': user.session,
   });
   const expectedType = hardfork === 'london' ? 2 : 0;
-  /** Asserts that the transaction is signed by the account and was not sent. */
   const expectSigned = async (raw: string) => {
     expect(Transaction.from(raw)).toMatchObject({ nonce: 100, from: address, chainId: BigInt(CHAIN_ID) });
     const node = new JsonRpcProvider(chain.url);

@@ -1,5 +1,3 @@
-/** The dependencies of the signer's actions, and their authorization: first policies, then credential access. */
-
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
@@ -37,13 +35,11 @@ export interface SignerContext {
   readonly refusals: RefusalLog;
   /** Stores private payloads. Absent if the organization has no Tessera. */
   readonly privates: PayloadStore | undefined;
-  /** Access to the organization's private state, if it has any. */
   readonly state?: PrivateState | undefined;
   /** Checked in this order. Policies, if any, come first. */
   readonly authorizers: readonly Authorizer[];
   /** Enforces daily limits under the account's lock. See admission.ts. */
   readonly policies?: PolicyAuthorizer | undefined;
-  /** Called when another sender has used nonces of an account. */
   onForeign(address: string, count: number): void;
   /** @throws RpcError if the database or the accounts are unavailable */
   assertUsable(): void;
@@ -54,11 +50,7 @@ export interface SignerContext {
 /** Reasons for which an authenticated user fails to unlock the credential. Policies audit their own refusals. */
 const noAccess = new Set(['session_required', 'session_invalid', 'wrong_password', 'too_many_passwords']);
 
-/**
- * Runs all authorizers.
- * @returns the caller and the allowing rules, for the audit log
- * @throws RpcError with nothing signed
- */
+/** Returns the caller and the allowing rules, for the audit log. Throws RpcError with nothing signed. */
 export async function authorize(
   context: SignerContext,
   caller: Caller,

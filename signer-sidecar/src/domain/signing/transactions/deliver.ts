@@ -1,5 +1,3 @@
-/** Sends a stored transaction to the node and handles the outcome. */
-
 import { ENHANCEMENTS_DISABLED } from '../../../adapters/geth/outcome.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
 import { endTransaction } from '../../../adapters/store/transactions.ts';
@@ -93,9 +91,7 @@ async function isReplaced(
   }
 }
 
-/**
- * Marks a transaction as replaced, unless another gateway already closed it. @returns false if it is recorded as mined
- */
+/** Another gateway may have closed the transaction already. Returns false if it is recorded as mined. */
 async function endReplaced(queries: Queries, id: string, reason: string): Promise<boolean> {
   if (await endTransaction(queries, id, 'replaced', reason)) return true;
   const [row] = await queries.query<{ status: string }>('SELECT status FROM transactions WHERE id = $1', [id]);

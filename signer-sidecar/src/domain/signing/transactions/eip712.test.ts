@@ -24,7 +24,6 @@ const mail: TypedData = {
 const digest = (typed: TypedData) => hexlify(typedDataDigest(typed));
 const byViem = (typed: TypedData) => hashTypedData(typed as unknown as Parameters<typeof hashTypedData>[0]);
 
-/** A JSON value and its EIP-712 type. */
 type Typed = { type: string; value: unknown };
 const hex = (bytes: number) => fc.uint8Array({ minLength: bytes, maxLength: bytes }).map((value) => hexlify(value));
 const integers = fc

@@ -55,10 +55,7 @@ export function signedDomainFields({ types, domain }: Pick<TypedData, 'types' | 
   return [...domainTypes].filter(([name]) => given.includes(name)).map(([name, type]) => ({ name, type }));
 }
 
-/**
- * Returns keccak-256 of 0x1901, the domain hash and the message hash.
- * @throws RpcError that describes the invalid input
- */
+/** Throws RpcError for invalid input. */
 export function typedDataDigest(typed: TypedData): Uint8Array {
   const { EIP712Domain: _, ...types } = typed.types;
   const domain = new Encoder({ EIP712Domain: signedDomainFields(typed) }).struct('EIP712Domain');
@@ -168,7 +165,6 @@ class Encoder {
   }
 }
 
-/** Returns the encoder of a built-in EIP-712 type, or undefined for any other type. */
 function elementary(type: string): Encode | undefined {
   if (type === 'string') return text;
   if (type === 'bytes') return (value, field) => keccak256(bytes(value, field));
@@ -221,10 +217,7 @@ function address(value: unknown, field: string): Uint8Array {
   return word(digits);
 }
 
-/**
- * EIP-55: a letter is upper case if the matching digit of the lower-case address's hash is 8 or more. A single-case
- * address has no checksum.
- */
+/** EIP-55. A single-case address has no checksum. */
 function isChecksummed(digits: string): boolean {
   const small = digits.toLowerCase();
   if (digits === small || digits === digits.toUpperCase()) return true;

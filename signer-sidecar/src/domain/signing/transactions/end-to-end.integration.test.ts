@@ -1,4 +1,3 @@
-/** Tests unmodified clients over HTTPS with tokens, a key in SoftHSM and a real EVM. */
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { ContractFactory, getAddress, Transaction, TypedDataEncoder, verifyMessage, verifyTypedData } from 'ethers';
@@ -46,7 +45,6 @@ afterAll(() => {
   rmSync(hsmToken.directory, { recursive: true, force: true });
 });
 
-/** Starts a gateway and opens a session for each user. */
 async function open(
   chain: TestChain,
 ): Promise<{ door: RunningGateway; address: string; sessions: Map<string, string> }> {

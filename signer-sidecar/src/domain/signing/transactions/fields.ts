@@ -14,7 +14,7 @@ import { describeIssue } from '../../../base/schema-issues.ts';
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
 const DATA_TOO_LONG = `must be at most ${MAX_PUBLIC_DATA_BYTES} bytes, or ${MAX_PRIVATE_DATA_BYTES} in a private transaction`;
 
-/** An execution API quantity: hex without leading zeros. @param bits maximum width of the value */
+/** An execution API quantity: hex without leading zeros. */
 const quantity = (bits: number) =>
   z
     .string()
@@ -80,7 +80,6 @@ const schema = z.compile(
   }),
 );
 
-/** A transaction as requested by a client. */
 export interface TransactionRequest {
   from: string;
   to?: string | undefined;
@@ -97,11 +96,7 @@ export interface TransactionRequest {
   private?: PrivateArgs | undefined;
 }
 
-/**
- * Parses `params` of eth_sendTransaction or eth_signTransaction.
- * @param chainId the chain that this gateway signs for
- * @throws RpcError -32602 that names the field
- */
+/** Parses `params` of eth_sendTransaction or eth_signTransaction. Throws RpcError -32602 naming the field. */
 export function parseTransaction(params: unknown, chainId: number): TransactionRequest {
   if (!Array.isArray(params) || params.length !== 1) {
     throw invalidParams('params must be an array with one transaction', { action: 'Send params: [{from, to, …}].' });

@@ -1,5 +1,3 @@
-/** Handles a request whose idempotency key was used before. */
-
 import { privateDigest } from '../../../adapters/geth/private-guard.ts';
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
 import {
@@ -113,10 +111,7 @@ function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow)
   return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
 }
 
-/**
- * Returns the stored transaction of a repeated request. A private payload is not in the request hash, so Tessera
- * compares it.
- */
+/** A private payload is not in the request hash, so Tessera compares it with that of the repeated request. */
 export async function repeated(
   { privates }: SignerContext,
   request: TransactionRequest,

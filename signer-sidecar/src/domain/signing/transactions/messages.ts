@@ -9,12 +9,11 @@ import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from 
 
 const MAX_MESSAGE_BYTES = 128 * 1024;
 
-/** Returns the digest of an EIP-191 personal message. The prefix ensures that it cannot be a transaction. */
+/** The EIP-191 prefix ensures that the message cannot be a transaction. */
 export function personalDigest(message: Uint8Array): Uint8Array {
   return keccak256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${message.length}`), message]));
 }
 
-/** Parses `params` of eth_sign (address, message) or personal_sign (message, address[, password]). */
 export function parseMessage(
   method: 'eth_sign' | 'personal_sign',
   params: unknown,

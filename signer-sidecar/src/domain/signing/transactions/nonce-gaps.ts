@@ -1,4 +1,3 @@
-/** Releases or fills the nonce of a permanently refused transaction, so that it does not block later ones. */
 import { randomUUID } from 'node:crypto';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import type { Store, Transaction } from '../../../adapters/store/store.ts';

@@ -19,10 +19,7 @@ export type NonceOutcome =
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
 
-/**
- * Polls until the outcome is known or the wait times out. `replaced` requires two consecutive observations. Never
- * rejects.
- */
+/** Polls until the outcome is known or time runs out. `replaced` must be observed twice in a row. Never rejects. */
 export async function awaitNonceOutcome(
   chain: ChainClient,
   address: string,

@@ -7,7 +7,6 @@ import { chooseFees, costOf } from './prepare.ts';
 
 const request: TransactionRequest = { from: `0x${'22'.repeat(20)}`, value: 0n, data: '0x' };
 
-/** Reads the facts from a mock node. @param baseFeePerGas absent for a chain without EIP-1559 */
 function factsOf(gasPrice: string, baseFeePerGas?: string) {
   const answers: Record<string, unknown> = {
     eth_gasPrice: gasPrice,

@@ -1,7 +1,4 @@
-/**
- * Turns a request into a transaction that lacks only nonce and signature. All node queries happen here, before any
- * lock.
- */
+/** Turns a request into a transaction without nonce and signature. All node queries happen here, before any lock. */
 
 import { evmVersionOf, isBefore, rethrowWithEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import { USE_PRICE_ZERO } from '../../../adapters/geth/node-advice.ts';
@@ -70,9 +67,7 @@ type Fees =
       accessList: NonNullable<TransactionRequest['accessList']>;
     };
 
-/**
- * Chooses the fees and the type: the requested type, else the one that the given fields need, else the chain's default.
- */
+/** Uses the requested type, else the one that the given fields need, else the chain's default. */
 export function chooseFees(request: TransactionRequest, facts: ChainFacts): Fees {
   const { type, gasPrice, maxFeePerGas, maxPriorityFeePerGas, accessList } = request;
   const dynamic = maxFeePerGas !== undefined || maxPriorityFeePerGas !== undefined;
@@ -137,7 +132,7 @@ async function estimate(
   return withMargin > facts.blockGasLimit ? facts.blockGasLimit : withMargin;
 }
 
-/** Replaces the payload with its digest. @param digest 64 bytes, hex with 0x */
+/** Replaces the payload with its digest (64 bytes, hex with 0x). */
 export function privateBody(body: TransactionBody, digest: string): TransactionBody {
   if (body.type !== 0) throw new Error('a private transaction must be a legacy transaction');
   return { ...body, data: digest, private: true };

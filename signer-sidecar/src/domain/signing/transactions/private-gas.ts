@@ -1,7 +1,4 @@
-/**
- * Gas for private transactions. They are never simulated, because an estimate would give the plaintext payload to a
- * node.
- */
+/** Private transactions are never simulated, because an estimate would give the plaintext payload to a node. */
 import { toQuantity, ZeroAddress } from 'ethers';
 import { simulatedTransaction } from '../../../adapters/geth/call-params.ts';
 import { evmVersionOf, missingOpcodeIn, withEvmVersion } from '../../../adapters/geth/evm-version.ts';
@@ -22,7 +19,6 @@ const MAX_CODE_BYTES = 128 * 1024;
 /** GoQuorum charges intrinsic gas for the 64-byte digest, not for the payload. This digest has the highest cost. */
 export const COSTLIEST_DIGEST = `0x${'ff'.repeat(64)}`;
 
-/** Whether a call is eth_estimateGas for a private transaction, which the gateway handles itself. */
 export function isPrivateEstimate(call: RpcCall): boolean {
   return call.method === 'eth_estimateGas' && Array.isArray(simulatedTransaction(call)?.privateFor);
 }
@@ -39,10 +35,7 @@ export class PrivateEstimates {
     this.#privates = privates;
   }
 
-  /**
-   * @returns a hex quantity
-   * @throws RpcError for fields that eth_sendTransaction would refuse
-   */
+  /** Returns a hex quantity. Throws RpcError for fields that eth_sendTransaction would refuse. */
   async estimate(call: RpcCall): Promise<string> {
     // An estimate needs no sender, and the chain id is checked when the transaction is signed.
     const { chainId, from, ...fields } = simulatedTransaction(call)!;

@@ -1,6 +1,4 @@
-/**
- * A signer in its own Deployment has no node, so its repair loop queries the nodes' gateways, which limit batch sizes.
- */
+/** A signer in its own Deployment repairs through the nodes' gateways, which limit batch sizes. */
 import { writeFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-/** Tests failures between storing a transaction and mining it, on a real EVM. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -17,7 +16,6 @@ const receiver = `0x${'22'.repeat(20)}`;
 const identity: Identity = { kind: 'token', issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
 const chainConfig = { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' };
 
-/** Wraps the node and injects faults into sends. */
 class FaultyChain implements ChainClient {
   readonly #upstream: Upstream;
   /** Returns a response in place of the node's, or undefined to let the transaction through. */

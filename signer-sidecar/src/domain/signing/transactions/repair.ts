@@ -31,7 +31,6 @@ const WARN_EVERY = 30;
 const PRIVATE_GRACE = 5;
 
 export interface RepairOptions {
-  /** Interval between passes, in milliseconds. */
   intervalMs: number;
   /**
    * Age at which the loop sends a `signed` transaction. Until then, its request is still sending it. A private
@@ -54,7 +53,6 @@ export const defaultRepair: RepairOptions = {
   giveUpSeconds: 60,
 };
 
-/** The results of one pass, for metrics. */
 export interface RepairReport {
   open: number;
   /** Number of open transactions that were found in a block. */
@@ -109,7 +107,6 @@ export class Repair {
     this.#options = options;
   }
 
-  /** Runs a pass now, and then periodically until `stop`. */
   start(): void {
     const turn = () => {
       this.#running = this.#all().finally(() => {
@@ -125,7 +122,6 @@ export class Repair {
     await this.#running;
   }
 
-  /** An idempotency key is kept for a week. */
   async #forgetKeys(): Promise<void> {
     if (performance.now() - this.#forgotKeysAt < FORGET_KEYS_MS) return;
     this.#forgotKeysAt = performance.now();
@@ -150,7 +146,7 @@ export class Repair {
     }
   }
 
-  /** Runs a step and logs its failure. The next pass retries it. @returns undefined if the step failed */
+  /** Logs a failure and returns undefined. The next pass retries the step. */
   async #attempt<T>(account: Account, what: string, work: () => Promise<T>): Promise<T | undefined> {
     const key = `${account.address} ${what}`;
     try {
@@ -166,10 +162,7 @@ export class Repair {
     }
   }
 
-  /**
-   * Runs one pass over an account. Each step runs even if an earlier one failed: filling a gap needs the HSM, but
-   * resending does not.
-   */
+  /** Each step runs even if an earlier one failed: filling a gap needs the HSM, but resending does not. */
   async repairAccount(account: Account): Promise<RepairReport> {
     const { next, open } = await openTransactions(this.#tools.store, account.address, PASS_SIZE);
     if (next === undefined) {
@@ -202,7 +195,7 @@ export class Repair {
     };
   }
 
-  /** Marks transactions whose nonce is used on the chain as mined or replaced. @returns the number mined */
+  /** Marks transactions whose nonce is used on the chain as mined or replaced. Returns the number mined. */
   async #settle(chain: ChainClient, account: Account, used: OpenTransaction[]): Promise<number> {
     const receipts = await receiptsOf(chain, used);
     await markMined(
@@ -218,10 +211,7 @@ export class Repair {
     return used.length - missing.length;
   }
 
-  /**
-   * Rechecks abandoned transactions, which a stalled or restarted node may have had mined. @returns the nonces of those
-   * mined
-   */
+  /** Returns the nonces of abandoned transactions that a stalled or restarted node got mined anyway. */
   async #recheckAbandoned(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
     const failed = await failedBelow(this.#tools.store, account.address, latest);
     const receipts = await receiptsOf(chain, failed);

@@ -1,4 +1,3 @@
-/** Request handling shared by eth_sendTransaction and eth_signTransaction. */
 import { hash as digestOf } from 'node:crypto';
 import { privateNotAvailable } from '../../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../../base/intent.ts';

@@ -1,7 +1,4 @@
-/**
- * Tests that a request yields one transaction, whichever gateway sends it. Two gateways share a database and an
- * account, on a real EVM.
- */
+/** Two gateways share a database and an account. A request must yield one transaction, whichever sends it. */
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';

@@ -1,5 +1,3 @@
-/** eth_sendTransaction. */
-
 import type { Caller } from '../../../base/caller.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';

@@ -1,4 +1,3 @@
-/** Tests large transactions against a node with GoQuorum's request size limit. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

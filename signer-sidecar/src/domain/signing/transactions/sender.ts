@@ -1,4 +1,3 @@
-/** Sends stored transactions to the node in batches, in nonce order. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
@@ -91,7 +90,6 @@ export class Sender {
     });
   }
 
-  /** Resolves when all sent transactions are marked. */
   async drain(): Promise<void> {
     await this.#marking;
   }
@@ -128,9 +126,7 @@ export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outco
 const TESSERA_UNREACHABLE = /unable to submit request/i;
 const TESSERA_TRIES = 3;
 
-/**
- * Sends a private transaction. Never rejects. @param pauseMs delay before a retry if the node could not reach Tessera
- */
+/** Never rejects. `pauseMs` is the delay before a retry if the node could not reach Tessera. */
 export async function sendPrivate(
   privates: PrivateSender | undefined,
   raw: string,

@@ -1,4 +1,3 @@
-/** Tests sends that follow other sends, a policy change or a key rotation. The stand-in node mines only on demand. */
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { Transaction, toQuantity } from 'ethers';
@@ -104,14 +103,17 @@ test('a revert is reported after one estimate if nothing is unmined', async () =
   expect(state.estimates).toBe(1);
 });
 
-test.each([true, false])('after waiting for unmined transactions, access is checked again (%s)', async (hasAccess) => {
-  const { send, state } = await setUp(0n);
-  await send({});
-  const waiting = send({ data: REVERTS }).catch((error: RpcError) => error.data.reason);
-  await until(() => state.estimates === 2);
-  Object.assign(state, { mined: 1, hasAccess });
-  expect(await waiting).toBe(hasAccess ? state.sent[1]?.hash : 'session_invalid');
-});
+test.each([true, false])(
+  'checks access again after waiting for unmined transactions (access kept: %s)',
+  async (hasAccess) => {
+    const { send, state } = await setUp(0n);
+    await send({});
+    const waiting = send({ data: REVERTS }).catch((error: RpcError) => error.data.reason);
+    await until(() => state.estimates === 2);
+    Object.assign(state, { mined: 1, hasAccess });
+    expect(await waiting).toBe(hasAccess ? state.sent[1]?.hash : 'session_invalid');
+  },
+);
 
 test('a repeated key gets its transaction although a policy now refuses it, but not without access', async () => {
   const { send, pay, state } = await setUp(0n);

@@ -1,5 +1,3 @@
-/** Message signing: eth_sign, personal_sign and eth_signTypedData_v4. */
-
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../../base/caller.ts';
 import type { Account } from '../../accounts/accounts.ts';
@@ -9,11 +7,7 @@ import { authorize, type SignerContext } from './context.ts';
 import { typedDataDigest } from './eip712.ts';
 import { parseMessage, parseTypedData, personalDigest } from './messages.ts';
 
-/**
- * eth_sign and personal_sign (EIP-191).
- * @returns r, s and v: 65 bytes, hex with 0x
- * @throws RpcError
- */
+/** eth_sign and personal_sign (EIP-191). Returns r, s and v: 65 bytes, hex with 0x. */
 export async function signMessage(
   context: SignerContext,
   method: 'eth_sign' | 'personal_sign',
@@ -28,11 +22,7 @@ export async function signMessage(
   return signed(context, account, digest, 'message', entry);
 }
 
-/**
- * eth_signTypedData_v4 (EIP-712). The domain's chain must be this one.
- * @returns r, s and v: 65 bytes, hex with 0x
- * @throws RpcError
- */
+/** eth_signTypedData_v4 (EIP-712). Returns r, s and v: 65 bytes, hex with 0x. */
 export async function signTypedData(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
   const { address, typed } = parseTypedData(params, context.chainConfig.chainId);
   const { primaryType, domain } = typed;

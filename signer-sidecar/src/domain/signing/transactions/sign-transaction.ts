@@ -1,5 +1,3 @@
-/** eth_signTransaction: signs without sending or allocating a nonce. */
-
 import type { Caller } from '../../../base/caller.ts';
 import { invalidParams } from '../../../base/errors.ts';
 import { signRaw, unsignedTransaction } from '../../accounts/sign.ts';
@@ -10,10 +8,8 @@ import { intentOf, requested } from './request.ts';
 import { prepareInTurn } from './simulate.ts';
 
 /**
- * Signs a transaction. A private one has its payload stored in Tessera, and must be sent with
- * eth_sendRawPrivateTransaction.
- * @returns the raw transaction, hex with 0x
- * @throws RpcError
+ * eth_signTransaction. Allocates no nonce, and returns the raw transaction as hex with 0x. A private transaction has
+ * its payload stored in Tessera, and must be sent with eth_sendRawPrivateTransaction.
  */
 export async function signTransactionOnly(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
   const { request, account } = requested(context, params);

@@ -1,5 +1,3 @@
-/** A gateway's signer: wires its components, manages their lifecycle and dispatches JSON-RPC methods. */
-
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -43,7 +41,6 @@ import { MinedNonces } from './unmined.ts';
 const BIND_RETRY_MS = 2_000;
 const ANCHOR_POLL_MS = 15_000;
 
-/** Audit callbacks for metrics. */
 export interface AuditEvents {
   entries?(entries: AuditEntry[]): void;
   /** Reports the time of the latest checkpoint, in seconds since 1970. */
@@ -64,7 +61,6 @@ export interface SignerParts {
   chain: ChainClient;
   /** Access to Tessera. Without it, private transactions are refused. */
   privates?: (PayloadStore & PrivateSender) | undefined;
-  /** Access to the organization's private state, if it has any. */
   state?: PrivateState | undefined;
   log: Logger;
   /** Without policies, every user may sign anything. */
@@ -74,7 +70,6 @@ export interface SignerParts {
   authorizers?: readonly Authorizer[];
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
-  /** Interval of the check for a due anchor. */
   anchorPollMs?: number;
   /** The key that signs audit checkpoints. Default: the first account's key. */
   checkpointKey?: CheckpointKey;
@@ -219,7 +214,6 @@ export class Signer {
     });
   }
 
-  /** @throws RpcError */
   async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
     try {
       return await this.#handle(method, params, caller);
@@ -313,9 +307,7 @@ export class Signer {
     };
   }
 
-  /**
-   * Stops the background loops and waits until sent transactions are marked. The caller stops the HSM and the database.
-   */
+  /** Waits until sent transactions are marked. The caller stops the HSM and the database. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#anchors?.stop();

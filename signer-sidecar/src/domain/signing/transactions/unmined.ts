@@ -25,7 +25,6 @@ export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit }: Ch
 
 const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
-/** Returns the account's transaction count at the latest block. */
 export async function minedNonce(chain: ChainClient, address: string): Promise<number> {
   return Number(await chain.call('eth_getTransactionCount', [address, 'latest']));
 }

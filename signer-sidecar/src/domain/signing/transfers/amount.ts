@@ -1,14 +1,8 @@
-/** Parses decimal amounts without floating point. */
 import { invalidParams } from '../../../base/errors.ts';
 
 const LIMIT = 1n << 256n;
 
-/**
- * @param text whole base units, or token units such as `12.5` if `decimals` is given
- * @param decimals the token's number of decimal places
- * @returns base units
- * @throws RpcError that names the field
- */
+/** Returns base units. `text` is in base units, or in token units such as `12.5` if `decimals` is given. */
 export function parseAmount(text: string, decimals?: number): bigint {
   const match = /^(0|[1-9][0-9]{0,77})(?:\.([0-9]{1,77}))?$/.exec(text);
   if (match === null) throw wrong('must be a decimal string without sign, exponent or leading zeros');

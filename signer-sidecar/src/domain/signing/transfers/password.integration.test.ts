@@ -1,4 +1,3 @@
-/** Tests that a password in a transfer's body works like one in a header. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';

@@ -1,4 +1,3 @@
-/** Waits for a transaction's outcome, and finds the reason for a revert. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../../adapters/geth/erc20.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
@@ -64,7 +63,6 @@ async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   }
 }
 
-/** Fetches a receipt, or undefined if there is none yet. */
 export async function receiptOf(chain: ChainClient, hash: string): Promise<Receipt | undefined> {
   const found = (await chain.call('eth_getTransactionReceipt', [hash])) as {
     blockNumber: string;

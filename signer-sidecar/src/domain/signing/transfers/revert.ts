@@ -1,4 +1,3 @@
-/** Decodes revert data: Solidity's Error(string) and Panic(uint256), or a custom error. */
 import { AbiCoder, Interface } from 'ethers';
 
 export type Revert =
@@ -8,7 +7,6 @@ export type Revert =
   | { kind: 'panic'; code: string; message: string }
   /** A custom error, with selector and data as hex with 0x. Well-known token errors also have a name and arguments. */
   | { kind: 'custom'; selector: string; data: string; name?: string; arguments?: Record<string, string> }
-  /** A revert without a reason. */
   | { kind: 'silent' }
   | { kind: 'out-of-gas' };
 
@@ -84,7 +82,6 @@ export function decodeRevert(data: unknown): Revert {
   return { kind: 'custom', selector, data: data.slice(0, MAX_DATA).toLowerCase(), ...named(data) };
 }
 
-/** Formats a revert as one readable line. */
 export function revertText(revert: Revert): string {
   switch (revert.kind) {
     case 'error':

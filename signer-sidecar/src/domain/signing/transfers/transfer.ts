@@ -30,19 +30,14 @@ import { parseAmount } from './amount.ts';
 import { type Receipt, waitForOutcome, whyReverted } from './receipt.ts';
 import { revertOf, revertText } from './revert.ts';
 
-/** Decimals of the native coin. */
 const COIN_DECIMALS = 18;
 const DEFAULT_WAIT_SECONDS = 10;
 const MAX_WAIT_SECONDS = 60;
-/**
- * Limit of requests that wait for a receipt, since each holds one of the gateway's in-flight slots. Further ones return
- * immediately.
- */
+/** Each request that waits for a receipt holds an in-flight slot. Requests beyond this limit return immediately. */
 const MAX_WAITING = 64;
 
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
 
-/** Body of POST /v1/transfers. */
 export const transferBody = z
   .strictObject({
     amount: z
@@ -87,7 +82,6 @@ export const transferBody = z
   .meta({ id: 'Transfer' });
 export type TransferBody = z.output<typeof transferBody>;
 
-/** Response of POST /v1/transfers. */
 export const transferResponse = z
   .strictObject({
     id: z.uuid(),
@@ -173,7 +167,7 @@ function withPassword(caller: Caller, password: string | undefined): Caller {
   return { ...caller, access: { kind: 'password', password } };
 }
 
-/** Finds an account by name or address. @param repeating the account of the transaction that the request may repeat */
+/** `repeating` is the account of the transaction that the request may repeat. */
 function accountOf({ accounts }: SignerContext, wanted: string | undefined, repeating: Account | undefined): Account {
   const isWanted = ({ name, address: own }: Account) => name === wanted || own === wanted?.toLowerCase();
   if (repeating !== undefined && (wanted === undefined || isWanted(repeating))) return repeating;
