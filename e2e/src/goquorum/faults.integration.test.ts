@@ -32,10 +32,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     await network.until(`${blocks} blocks`, 120, async () => (await network.blockNumber(node)) >= before + blocks);
   };
 
-  /**
-   * Runs a fault under one transaction per second, prints its impact and expects no lost transaction.
-   * @param fault returns the seconds that the node needed to recover after the fault
-   */
+  /** Sends one transaction per second and expects none lost. `fault` returns its recovery time in seconds. */
   const measureFault = async (id: string, fault: () => Promise<number>) => {
     const [witness] = validators;
     const load = new Load(network, 1);
@@ -52,10 +49,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
       await load.stop();
     }
   };
-  /**
-   * Starts a node and waits until `serves` holds.
-   * @returns the elapsed seconds
-   */
+  /** Returns the seconds until `serves` holds. */
   const restartAndTime = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
     const started = performance.now();
     await network.run(node);
@@ -115,7 +109,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     const reminder = new PeerConnector(gateways, () => new Date());
     try {
       await network.run(moved);
-      await network.until('it answers', 60, async () => (await peers(moved)).length === 0);
+      await network.until('the moved peer to respond', 60, async () => (await peers(moved)).length === 0);
       await network.until('the moved peer to connect', 60, async () => {
         const peerIds = await peers(asked);
         const directory = { organizations: [{ nodes: [entry] }] };
@@ -146,7 +140,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     await measureFault('validator-silent', async () => {
       await network.stop(lazy, 'SIGTERM');
       await network.run(lazy, ['--mine']);
-      await network.until('it follows', 90, async () => (await network.blockNumber(lazy)) > 0);
+      await network.until('the node to follow the chain', 90, async () => (await network.blockNumber(lazy)) > 0);
       await waitForBlocks(8);
       expect(await silent()).toEqual([lazy.key.address.toLowerCase()]);
       await network.stop(lazy, 'SIGTERM');
@@ -187,7 +181,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
       try {
         cpSync(kept, data, { recursive: true });
         await network.run(node);
-        await network.until('it follows', 90, async () => (await network.blockNumber(node)) > 0);
+        await network.until('the node to follow the chain', 90, async () => (await network.blockNumber(node)) > 0);
         await measureFault('disk-full', async () => {
           writeFileSync(join(data, 'filler'), Buffer.alloc(60 * 1024 * 1024));
           await network.until('geth to exit', 120, async () => node.process?.exitCode !== null);

@@ -9,7 +9,6 @@ import { describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 const BLOCKS = 14;
 
-/** Reason of the BlocksFinal condition for each node. */
 async function blocksFinal(nodes: readonly LocalNode[]): Promise<(string | undefined)[]> {
   const texts = nodes.map(async ({ metricsPort }) =>
     (await fetch(`http://127.0.0.1:${metricsPort}/debug/metrics/prometheus`)).text(),

@@ -1,7 +1,4 @@
-/**
- * Runs a signing gateway within its container's memory limit while 50 users send the largest allowed requests to real
- * GoQuorum.
- */
+/** 50 users send the largest allowed requests through a signing gateway that has its container's memory limit. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { request } from 'node:https';
@@ -48,15 +45,11 @@ type Emitted = { transactionHash: string; fromBlock: string; toBlock: string };
 /** One caller's request. Resolves to `ok` or the refusal reason for each response. */
 type Load = (token: string) => Promise<string[]>;
 
-/**
- * A proxy that caches GoQuorum's large responses. GoQuorum needs seconds for each, which would lower the load on the
- * gateway.
- */
+/** Caches GoQuorum's large responses, which take seconds each and would lower the load on the gateway. */
 class Replay {
   enabled = true;
   readonly #responses = new Map<string, Promise<Buffer>>();
 
-  /** Starts the proxy in front of GoQuorum's `port`, and returns its URL. */
   async listen(stage: TestBed, port: number): Promise<string> {
     const server = createServer(async (incoming, response) => {
       const body = await text(incoming).catch(() => '');
@@ -121,7 +114,7 @@ describe.skipIf(!isPossible)(
       stage.defer(() => network.remove());
       nodeCgroup.add(network.nodes[0]!.process!.pid!);
       const { httpPort, wsPort } = network.nodes[0]!;
-      await network.until('GoQuorum answers', 60, async () => (await network.blockNumber(network.nodes[0]!)) >= 0);
+      await network.until('GoQuorum to respond', 60, async () => (await network.blockNumber(network.nodes[0]!)) >= 0);
       await mine({ data: EMITTER });
       many = await emit(1024, 6_700, 6_700, 500);
       huge = await emit(3.5 * MIB, 1, 1, 1, 1);

@@ -189,7 +189,6 @@ const ENGINES: readonly ((section: Fields) => ['QBFT' | 'IBFT', Fields, Fields?]
 
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople', 'petersburg', 'istanbul'];
 
-/** Generates genesis files deterministically from the seed. */
 export function generateGenesisFiles(seed: number): string[] {
   const parts = fc.record({
     engine: fc.constantFrom(...ENGINES),

@@ -1,5 +1,3 @@
-/** Determines how a real GoQuorum behaves with a genesis file. */
-
 import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
 import type { DataReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { vi } from 'vitest';
@@ -36,7 +34,6 @@ export type GenesisOutcome = Failure | Sealing;
 /** Errors after which a node keeps running but does not seal. A call to a validator contract before RPC is up is retried. */
 const STUCK = /(BFT: invalid|Failed to prepare header|Block sealing failed)(?!.*eth_call does not exist).*\n/;
 
-/** Initializes a node with the file, runs it as the only validator, and inspects its data. */
 export async function runGenesis(binary: string, genesis: string): Promise<GenesisOutcome> {
   const node = await PlainNode.create(binary, VALIDATOR_KEY);
   try {

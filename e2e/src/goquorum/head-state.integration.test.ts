@@ -15,10 +15,7 @@ import { describe, expect, test } from 'vitest';
 const binary = process.env.GOQUORUM_BIN;
 const BLOCKS = 8;
 
-/**
- * Runs the snapshot restore test's script on a copy of the data. The data of a killed node equals a snapshot of a
- * running one.
- */
+/** Runs the restore test's script on a copy of the data. A killed node's data equals a snapshot of a running node. */
 function testSnapshot(data: string) {
   const folder = mkdtempSync(join(tmpdir(), 'goquorum-snapshot-'));
   const [bin, copy, report] = ['bin', 'data', 'report'].map((name) => join(folder, name)) as [string, string, string];
@@ -39,18 +36,15 @@ function testSnapshot(data: string) {
 }
 
 interface Killed {
-  /** The node's head block when it was killed. */
   readonly before: number;
   readonly snapshot: ReturnType<typeof testSnapshot>;
   readonly status: () => Promise<NodeStatus>;
-  /** Stops geth gracefully and starts it again. */
   readonly restart: () => Promise<unknown>;
   /** Resolves to `there` if geth has the block's state, or else to geth's error message. */
   readonly stateOf: (block: number) => Promise<string>;
   readonly until: (holds: () => Promise<boolean>) => Promise<void>;
 }
 
-/** Runs a network under load, kills and restarts its last validator, and then calls `check`. */
 async function afterKill(gcMode: 'Archive' | 'Full', check: (killed: Killed) => Promise<void>): Promise<void> {
   const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
   const load = new Load(network, 4);
@@ -58,7 +52,7 @@ async function afterKill(gcMode: 'Archive' | 'Full', check: (killed: Killed) => 
   const chain = new Upstream(`http://127.0.0.1:${node.httpPort}`);
   // Use a new poller each time, because it caches its result for two seconds.
   const status = () => new StatusPoller(chain, 'hash', () => undefined).get();
-  const until: Killed['until'] = (holds) => network.until('the node is back', 120, holds);
+  const until: Killed['until'] = (holds) => network.until('the node to recover', 120, holds);
   const isReachable = async () => (await status()).reachable;
   try {
     await network.until('the first block', 120, async () => (await network.blockNumber(node)) >= 1);

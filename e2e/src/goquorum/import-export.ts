@@ -2,10 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/**
- * Runs a geth command and returns its standard output.
- * @throws Error with the tail of its standard error
- */
+/** Returns geth's stdout. Throws with the tail of its stderr. */
 export function geth(binary: string, ...args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(binary, args, {
     env: { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH },
@@ -16,10 +13,7 @@ export function geth(binary: string, ...args: readonly string[]): string {
   return stdout;
 }
 
-/**
- * Imports an export into a new data directory, as described in docs/export.md.
- * @returns the hash of the last block
- */
+/** Imports into a new data directory as docs/export.md describes. Returns the hash of the last block. */
 export function importExport(binary: string, folder: string, datadir: string): string {
   const small = ['--datadir', datadir, '--cache', '128'];
   geth(binary, ...small, 'init', join(folder, 'genesis.json'));

@@ -55,7 +55,6 @@ function commandLineOf(node: PlainNode): string[] {
   return ['--command-line', file];
 }
 
-/** Checks that the planned genesis passes the adoption check and that `geth init` accepts it on the existing data. */
 async function expectAdoption(node: PlainNode): Promise<void> {
   const { genesis } = readManifests(outOf(node), '00-network.yaml');
   const file = join(node.folder, 'planned-genesis.json');

@@ -17,7 +17,6 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
   let genesis: string;
   const heads = new Map<LocalNode, { number: number; hash: string; enode: string }>();
 
-  /** Runs the `spec.adopt` Job's script on local directories and evaluates its report. */
   function checkAdoption(data: string, declared: string) {
     const scratch = mkdtempSync(join(folder, 'scratch-'));
     const [file, report] = [join(scratch, 'genesis.json'), join(scratch, 'report')];
@@ -39,7 +38,6 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     return evaluateAdoption(parseReport(text)!, declared);
   }
 
-  /** One SHA-256 over the paths and contents of all files in the directory. */
   function digest(data: string): string {
     const hash = createHash('sha256');
     const entries = readdirSync(data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

@@ -24,7 +24,6 @@ const PASSWORD = 'keystore password';
 const RECEIVER = `0x${'cc'.repeat(20)}`;
 const ERC20 = ['function balanceOf(address) view returns (uint256)', 'function transfer(address, uint256)'];
 
-/** Creates an account with geth and returns the path of its keystore file. */
 function gethAccount(bench: ImportBench): string {
   const keystore = join(bench.folder, 'keystore');
   const flags = ['--keystore', keystore, '--lightkdf', '--password', bench.file('password', PASSWORD)];
@@ -32,7 +31,7 @@ function gethAccount(bench: ImportBench): string {
   return join(keystore, readdirSync(keystore)[0]!);
 }
 
-/** Runs the conversion script exactly as the manual prints it. @returns the PKCS#8 key */
+/** Runs the script exactly as the manual prints it. Returns the PKCS#8 key. */
 function documentedConversion(keystoreFile: string): string {
   const manual = readFileSync(join(repository, 'docs/hsm.md'), 'utf8');
   const script = /```js\n(\/\/ keystore-to-pem\.mjs[^`]*)```/.exec(manual)![1]!;
@@ -40,7 +39,6 @@ function documentedConversion(keystoreFile: string): string {
   return execFileSync(process.execPath, args, { input: `${PASSWORD}\n`, cwd: repository, stdio: 'pipe' }).toString();
 }
 
-/** Starts a signing gateway on the bench's token, and returns a client with an open session. */
 async function gateway(bench: ImportBench, http: string): Promise<JsonRpcProvider> {
   const [pki, issuer] = await Promise.all([TestPki.create(), makeIssuer()]);
   onTestFinished(() => pki.remove());

@@ -25,10 +25,8 @@ export class LocalTessera {
     this.#privacyEnhancements = privacyEnhancements;
   }
 
-  /** URL of the P2P server. */
   peerUrl = '';
 
-  /** Starts the Tesseras of two organizations as peers, and waits until they know each other's keys. */
   static async pair(
     names: readonly [string, string],
     { privacyEnhancements = false }: { readonly privacyEnhancements?: boolean } = {},
@@ -74,7 +72,7 @@ export class LocalTessera {
     this.running = await runTessera(['-configfile', this.file('config.json')], () => {});
   }
 
-  /** Writes a key pair that `restart` can load. @returns the public key, base64 */
+  /** Writes a key pair that `restart` can load. Returns the public key in base64. */
   generateKey(name: string): string {
     const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
     const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
@@ -84,9 +82,8 @@ export class LocalTessera {
   }
 
   /**
-   * Restarts on the same database.
-   * @param keys names of the keys to load. The initial key is named `tm`.
-   * @param q2tSocket Unix socket on which Q2T listens instead of `url`
+   * Restarts on the same database with these keys; the initial key is `tm`. With `q2tSocket`, Q2T listens there instead
+   * of on `url`.
    */
   async restart(keys: readonly string[], q2tSocket?: string): Promise<void> {
     this.stop();

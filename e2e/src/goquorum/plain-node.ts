@@ -55,7 +55,7 @@ export class PlainNode {
     return enodeUrl(this.key.publicKey, host, this.peerPort);
   }
 
-  /** Runs `geth init`. @returns whether geth accepts the genesis */
+  /** Returns whether `geth init` accepts the genesis. */
   init(genesis: string): Promise<boolean> {
     writeFileSync(this.genesisFile, genesis);
     return run(this.#binary, ['--datadir', this.dataDirectory, 'init', this.genesisFile], { env: this.#env }).then(

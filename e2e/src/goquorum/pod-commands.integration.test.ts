@@ -47,7 +47,7 @@ async function plainNode(): Promise<PlainNode> {
   return node;
 }
 
-/** Runs the commands of a node's pod in the folder and on the ports of `node`. @returns a function that stops geth */
+/** Runs the pod's commands in the folder and on the ports of `node`. Returns a function that stops geth. */
 async function runPod(
   node: PlainNode,
   files: { genesis: string; nodekey?: string; peers?: string[] },

@@ -1,7 +1,4 @@
-/**
- * Tests privacy flags through the signer, with real GoQuorum, two members that each have a Tessera stand-in, and a
- * validator without Tessera.
- */
+/** Two members have a Tessera stand-in each. The validator has no Tessera. */
 
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
@@ -51,7 +48,7 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
   const send = (fields: object) =>
     ask('eth_sendTransaction', [{ from: address, privateFor: [tesseras[1].publicKey], ...fields }]);
 
-  /** Sends a transaction and expects it to succeed on both members. @returns the sender's receipt */
+  /** Expects success on both members, and returns the sender's receipt. */
   async function succeeds(fields: object): Promise<Receipt> {
     const { result, error } = await send(fields);
     expect(error).toBeUndefined();

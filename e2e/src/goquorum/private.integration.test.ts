@@ -110,7 +110,6 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     return (await found()) as never;
   }
 
-  /** All blocks with their transactions, as lowercase JSON. */
   async function chainText(): Promise<string> {
     const head = await network.blockNumber(node);
     const blocks = [];

@@ -40,7 +40,7 @@ describe.skipIf(binary === undefined)(
     };
     const proposers = async (count: number) => (await blocks(count)).map(({ proposer }) => proposer);
     const allPropose = () =>
-      network.until('each validator proposes', 120, async () => new Set(await proposers(4)).size === keys.length);
+      network.until('every validator to propose', 120, async () => new Set(await proposers(4)).size === keys.length);
 
     it('a preliminary run of geth keeps the proposer order stable across restarts', { timeout: 300_000 }, async () => {
       expect(isProposerOrderStable(keys.map(({ address }) => address))).toBe(false);
@@ -55,7 +55,7 @@ describe.skipIf(binary === undefined)(
       await network.stop(restarted, 'SIGTERM');
       const stopped = await network.blockNumber(network.nodes[0]!);
       await network.run(restarted);
-      await network.until('the restarted validator follows', 60, async () => {
+      await network.until('the restarted validator to follow the chain', 60, async () => {
         return (await network.blockNumber(restarted)) > stopped + keys.length;
       });
       await allPropose();

@@ -1,5 +1,3 @@
-/** Tests the transfer API against real GoQuorum's errors, receipts and blocks. */
-
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm, noCheckpoints } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
@@ -60,7 +58,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
   const send = (body: object): Promise<Reply> =>
     post(gateway.ports.door, pki, { receiver, wait: 30, ...body }, { path: '/v1/transfers', token: bearer });
 
-  /** Sends a transaction from another account and waits for its receipt. Returns the address of a created contract. */
+  /** Waits for the receipt, and returns the address of a created contract. */
   async function sendFromOtherAccount(to: string | undefined, data: string): Promise<string> {
     const fields = { nonce, data, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
     nonce += 1;

@@ -83,7 +83,6 @@ async function declareNodes({ name, namespace, organization }: Half): Promise<vo
   }
 }
 
-/** Reads a half's node keys from its Secrets. */
 async function keysOf({ namespace }: Half): Promise<NodeKey[]> {
   return Promise.all(
     nodes.map(async (node) => {

@@ -29,7 +29,6 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   const lists = ({ directory }: VotingCluster) =>
     allNodes(directory).some(({ publicKey }) => publicKey === fifth().publicKey);
 
-  /** Reconciles both clusters every two seconds until the condition holds, for at most 90 rounds. */
   async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
     for (let round = 0; round < 90; round++) {
       await Promise.all([west.reconcile(), east.reconcile()]);
@@ -81,13 +80,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   test('keeps a dead validator in the directory until both clusters remove it and vote it out', async () => {
     await network.stop(network.nodes[4]!, 'SIGKILL');
     west.declare(parties.slice(0, 4));
-    await until('the first cluster votes', async () => west.condition?.reason === 'VotesMissing');
+    await until('the first cluster to vote', async () => west.condition?.reason === 'VotesMissing');
     expect(lists(west)).toBe(true);
     east.declare(parties.slice(0, 4));
     await until('the validator to be voted out and all proposals withdrawn', async () => {
       return (await validatorSet()).length === 4 && (await proposals()).every((one) => Object.keys(one).length === 0);
     });
-    await until('out of both directories', async () => !lists(west) && !lists(east));
+    await until('the validator to leave both directories', async () => !lists(west) && !lists(east));
     const head = await network.blockNumber(network.nodes[0]!);
     await network.until('5 more blocks', 90, async () => (await network.blockNumber(network.nodes[0]!)) >= head + 5);
   }, 300_000);

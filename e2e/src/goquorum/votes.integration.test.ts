@@ -101,7 +101,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     expect(await network.call(second, 'istanbul_candidates')).toEqual({ [fifth.key.address]: true });
     await network.stop(second, 'SIGTERM');
     await network.run(second);
-    await network.until('the restarted voter answers', 60, async () => {
+    await network.until('the restarted voter to respond', 60, async () => {
       expect(await network.call(second, 'istanbul_candidates')).toEqual({});
       return true;
     });

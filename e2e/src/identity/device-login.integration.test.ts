@@ -1,6 +1,3 @@
-/**
- * Tests `kubectl quorum proxy`'s device login against npm's oidc-provider, with a real gateway verifying the tokens.
- */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

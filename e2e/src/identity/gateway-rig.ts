@@ -50,7 +50,6 @@ export class GatewayRig {
   #agent: Agent | undefined;
   #template: unknown;
 
-  /** Creates the consortium, and ConfigMap `issuer-ca` in the organization's namespace. */
   async start(allowedHosts: string[], issuerCa: string): Promise<void> {
     this.client = await prepareCluster(apiServer().kubeconfig, this.#operatorNamespace);
     this.#ports = { door: await freePort(), ops: await freePort() };
@@ -60,7 +59,6 @@ export class GatewayRig {
     await this.applyConfigMap('issuer-ca', { 'ca.crt': issuerCa });
   }
 
-  /** Starts the operator, stopping a running one first. */
   async startOperator(allowedHosts: string[]): Promise<void> {
     await this.operator?.stop();
     const port = this.#ports.ops;
@@ -91,7 +89,6 @@ export class GatewayRig {
     await this.client.apply(CONFIGMAPS, configMap, { fieldManager: 'test' });
   }
 
-  /** Creates or updates the QuorumNode with these issuers. */
   async declare(...issuers: object[]): Promise<void> {
     const limits = { requestsPerSecond: 10_000, burst: 10_000 };
     const node = testMember(this.consortium, 'QuorumNode', NODE, { role: 'Validator', rpc: { issuers, limits } });
@@ -103,7 +100,6 @@ export class GatewayRig {
     return conditions.find((condition) => condition.type === type);
   }
 
-  /** Creates the node's pod and runs its gateway. */
   async runPod(): Promise<void> {
     const statefulSet = await this.existing(STATEFULSETS, NODE);
     this.#template = statefulSet.spec.template;
@@ -169,7 +165,7 @@ export class GatewayRig {
     await eventually(() => this.call('none').catch(() => undefined), 'the gateway listens');
   }
 
-  /** Calls a JSON-RPC method. Returns `ok` or the refusal reason. */
+  /** Returns `ok` or the refusal reason. */
   async call(token: string, method = 'eth_chainId'): Promise<string> {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const sent = request({ host: '127.0.0.1', port: this.#ports.door, method: 'POST', headers, agent: this.#agent });
@@ -178,7 +174,6 @@ export class GatewayRig {
     return error === undefined ? 'ok' : (error.data?.reason ?? error.message);
   }
 
-  /** Whether the original gateway process still runs and the pod template is unchanged. */
   async neverRestarted(): Promise<boolean> {
     const { spec } = await this.existing(STATEFULSETS, NODE);
     const runs = this.#gateway?.exitCode === null && this.#gateway.signalCode === null;

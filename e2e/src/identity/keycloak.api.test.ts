@@ -1,4 +1,3 @@
-/** Tests that the operator fetches real Keycloak's keys and that a gateway grants scopes by realm role. */
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { GatewayRig } from './gateway-rig.ts';

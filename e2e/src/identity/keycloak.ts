@@ -18,9 +18,8 @@ const SHA256 = 'dd9834c023460be856f731423d86228c23b5d002194a2064642bec0cc6573eaa
 export interface Keycloak {
   /** `127.0.0.1:<port>`. */
   readonly host: string;
-  /** Calls the Admin REST API below `/admin/realms`. */
+  /** `path` is relative to `/admin/realms`. */
   admin(path: string, call?: ProviderCall): ReturnType<typeof callProvider>;
-  /** Requests an access token from a realm's token endpoint. */
   token(realm: string, form: Record<string, string>): Promise<string>;
   stop(): Promise<void>;
 }

@@ -29,10 +29,7 @@ async function signingKey(alg: 'RS256' | 'ES384'): Promise<JWK> {
   return { ...(await exportJWK((await generateKeyPair(alg, { extractable: true })).privateKey)), alg };
 }
 
-/**
- * Recreates the provider with these keys, which is how oidc-provider rotates. It publishes all and signs with the
- * first.
- */
+/** oidc-provider rotates keys by being recreated. It publishes all keys and signs with the first. */
 function configure(...keys: JWK[]): void {
   const alg = keys[0]!.alg as 'RS256';
   const getResourceServerInfo = () =>

@@ -45,9 +45,7 @@ const serviceAccount = (namespace: string, name: string) => ({
   'kubernetes.io': { namespace, serviceaccount: { name } },
 });
 
-/**
- * `user` has the claims of a valid token without permissions. `permitted` has the extra claims of a user who may send.
- */
+/** `user`: claims of a valid token without permissions. `permitted`: extra claims of a user who may send. */
 const cases = [
   {
     name: 'Keycloak, realm role',

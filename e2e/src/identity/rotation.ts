@@ -1,4 +1,3 @@
-/** Helpers for the key rotation tests: a certificate for the provider, HTTPS calls to it, and load on the gateway. */
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
@@ -23,11 +22,9 @@ export async function providerTls(): Promise<ProviderTls> {
 export interface ProviderCall {
   readonly method?: string;
   readonly token?: string;
-  /** A form, or an object to send as JSON. */
   readonly body?: URLSearchParams | object;
 }
 
-/** Sends an HTTPS request to the provider and returns the parsed JSON body, if any. */
 // biome-ignore lint/suspicious/noExplicitAny: provider responses have many shapes
 export async function callProvider(url: string, { ca }: ProviderTls, call: ProviderCall = {}): Promise<any> {
   const { body, token, method = body ? 'POST' : 'GET' } = call;
@@ -47,9 +44,8 @@ const CLIENTS = 4;
 const CALLS_PER_TOKEN = 10;
 
 /**
- * Calls the gateway from several clients, without retries and with frequent new tokens. Runs `rotate` after `calls`
- * responses, and stops after as many with the new key.
- * @returns the number of responses by `<alg> <result>`
+ * Runs `rotate` after `calls` responses, and stops after as many with the new key. Calls are not retried. Returns the
+ * number of responses by `<alg> <result>`.
  */
 export async function rotateUnderLoad(
   rig: GatewayRig,

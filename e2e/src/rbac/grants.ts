@@ -1,10 +1,7 @@
 import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
 
-/** One verb on one resource that an RBAC role grants, with its scope. */
 export interface Grant {
-  /**
-   * `cluster` for all namespaces, `organizations` for those where the operator bound the role, or else one namespace.
-   */
+  /** `organizations` means the namespaces where the operator bound the role. */
   readonly where: 'cluster' | 'organizations' | { readonly namespace: string };
   readonly group: string;
   /** Includes the subresource, as in `quorumnodes/status`. */
@@ -14,7 +11,6 @@ export interface Grant {
   readonly names?: readonly string[];
 }
 
-/** A request, in the terms of an RBAC rule. */
 export type Use = Pick<AuditEntry, 'group' | 'resource' | 'verb' | 'namespace' | 'name'>;
 
 interface Rule {
@@ -32,10 +28,7 @@ interface RbacManifest {
   subjects?: { kind: string; name: string; namespace?: string }[];
 }
 
-/**
- * Lists everything that rendered manifests grant to a ServiceAccount. Includes `organizationRole`, which the operator
- * later binds in organization namespaces.
- */
+/** Lists the ServiceAccount's grants, including `organizationRole`, which the operator binds later. */
 export function grantsOf(
   manifests: readonly RbacManifest[],
   account: { namespace: string; name: string },
@@ -73,10 +66,7 @@ function flatten(rules: readonly Rule[], where: Grant['where']): Grant[] {
   );
 }
 
-/**
- * The permissions that the requests used, ignoring denied ones. A server-side apply is a `patch`, and also needs
- * `create` if it created the object (201).
- */
+/** Ignores denied requests. A server-side apply is a `patch`, and also a `create` if it returned 201. */
 export function usesOf(entries: readonly AuditEntry[]): Use[] {
   return entries
     .filter(({ code }) => code !== 403)
@@ -85,7 +75,6 @@ export function usesOf(entries: readonly AuditEntry[]): Use[] {
     );
 }
 
-/** Whether this grant alone authorizes the request. */
 export function covers(grant: Grant, use: Use, organizations: ReadonlySet<string>): boolean {
   if (grant.verb !== use.verb || grant.group !== use.group || grant.resource !== use.resource) return false;
   if (grant.names && (use.name === undefined || !grant.names.includes(use.name))) return false;
@@ -94,10 +83,7 @@ export function covers(grant: Grant, use: Use, organizations: ReadonlySet<string
   return use.namespace === grant.where.namespace;
 }
 
-/**
- * Finds grants that no request needed. A cluster-wide grant counts as used only by requests that no narrower grant
- * covers.
- */
+/** A cluster-wide grant counts as used only by requests that no narrower grant covers. */
 export function unusedOf(grants: readonly Grant[], uses: readonly Use[], organizations: ReadonlySet<string>): Grant[] {
   const isUsed = (grant: Grant, by: readonly Use[]) => by.some((use) => covers(grant, use, organizations));
   const narrow = grants.filter(({ where }) => where !== 'cluster');

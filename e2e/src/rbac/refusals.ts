@@ -40,10 +40,7 @@ export function unexplainedRefusals(entries: readonly AuditEntry[], user: string
 
 type PermissionEvent = 'new' | 'bound' | 'changed' | 'going' | 'gone';
 
-/**
- * Classifies a request that affects the operator's permissions in a namespace: a write to its RoleBinding, or the
- * namespace's creation, update, deletion or finalization.
- */
+/** Classifies a request that affects the operator's permissions in a namespace. */
 function permissionEvent(
   { verb, resource, name, namespace, code }: AuditEntry,
   binding: string,

@@ -20,10 +20,7 @@ interface CertificateRef {
   readonly caSecret: string;
 }
 
-/**
- * Replaces the certificate in a Secret with a backdated copy from the same CA, so that its renewal is due soon.
- * @param dueInMs time until the renewal is due
- */
+/** Replaces a Secret's certificate with a backdated copy from the same CA, due for renewal in `dueInMs`. */
 export async function ageCertificate(
   cluster: Cluster,
   place: CertificateRef,
@@ -33,15 +30,12 @@ export async function ageCertificate(
   return { pem, due: renewalTime(inspect(pem)).getTime() };
 }
 
-/**
- * Replaces the certificate with a backdated copy that expires in `inMs`. A running operator renews it at once.
- * @returns the expiry
- */
+/** Backdates the certificate to expire in `inMs`, and returns the expiry. A running operator renews it at once. */
 export async function expireCertificate(cluster: Cluster, place: CertificateRef, inMs: number): Promise<Date> {
   return inspect(await issueEarlier(cluster, place, ({ notAfter }) => Date.now() + inMs - notAfter.getTime())).notAfter;
 }
 
-/** @param shiftOf returns the milliseconds by which to move the validity period */
+/** `shiftOf` returns the milliseconds by which to move the validity period. */
 async function issueEarlier(
   cluster: Cluster,
   { namespace, name, caSecret }: CertificateRef,

@@ -10,10 +10,7 @@ const PROGRAM = `
   if (!reply.ok) throw new Error(reply.status + ' ' + (await reply.text()));
 `;
 
-/**
- * Backdates a Secret's creationTimestamp by `days`. Writes to etcd directly, because the API server does not allow
- * setting that field. Local clusters only.
- */
+/** Writes to etcd, because the API server does not allow setting creationTimestamp. Local clusters only. */
 export async function backdateSecret(cluster: Cluster, namespace: string, name: string, days: number): Promise<void> {
   const status = await localStatus(cluster.name);
   if (status.kind !== 'running') throw new Error(`${cluster.name} does not run`);

@@ -83,10 +83,7 @@ export class BackupVolume {
     return last!.lastBackup!;
   }
 
-  /**
-   * Copies a QuorumBackup's files out of the cluster.
-   * @returns the directory, for `kubectl quorum restore --from`
-   */
+  /** Copies a QuorumBackup's files out of the cluster. Returns the directory for `restore --from`. */
   async copyOut(name: string): Promise<string> {
     const path = 'jsonpath={.spec.volumeName}';
     const namespace = organizationNamespace(this.#organization);
@@ -99,15 +96,11 @@ export class BackupVolume {
     return outside;
   }
 
-  /**
-   * Runs `kubectl quorum restore last`.
-   * @throws Error with its output if it fails
-   */
+  /** Throws with the command's output if it fails. */
   restore(from: string, ...args: string[]): Promise<string> {
     return this.restoreIn(this.#cluster, from, ...args);
   }
 
-  /** Like `restore`, but against another cluster. */
   async restoreIn(cluster: Cluster, from: string, ...args: string[]): Promise<string> {
     const asked = ['restore', 'last', '--from', from, '--identity', this.identity, ...args];
     const { code, stdout, stderr } = await quorum(cluster, ...asked);

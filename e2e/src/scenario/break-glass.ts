@@ -2,12 +2,11 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 const USER = 'e2e-emergency';
 
-/** kubectl arguments that impersonate a member of the break-glass group. */
 export const BREAK_GLASS = [`--as=${USER}`, '--as-group=system:masters', '--as-group=quorum-operator:break-glass'];
 
 const KEYS = ['until', 'reason', 'by'].map((word) => `quorum-operator.io/break-glass-${word}`);
 
-/** Declares a two-hour emergency on all organization namespaces, and returns their names. */
+/** Lasts two hours and covers all organization namespaces. Returns their names. */
 export async function declareEmergency(cluster: Cluster, reason: string): Promise<string[]> {
   const { stdout } = await cluster.kubectl(['get', 'ns', '-l', 'quorum-operator.io/organization', '-o', 'name']);
   const namespaces = stdout.trim().split('\n').filter(Boolean);

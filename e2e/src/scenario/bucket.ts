@@ -34,7 +34,6 @@ export class Bucket {
   /** Host directory with the bucket's objects. */
   readonly folder: string;
   readonly #cluster: Cluster;
-  /** Namespace of the QuorumBackup. */
   readonly #backupNamespace: string;
   readonly #directory: string;
   /** Cluster IP of the server's Service. The host cannot resolve cluster DNS names. */
@@ -48,10 +47,7 @@ export class Bucket {
     this.folder = join(directory, 'buckets', BUCKET);
   }
 
-  /**
-   * Starts the server, after removing any left by an earlier run.
-   * @param backupNamespace namespace of the QuorumBackup
-   */
+  /** Removes any server left by an earlier run first. */
   static async open(cluster: Cluster, backupNamespace: string): Promise<Bucket> {
     const { versitygw: program } = await ensurePrograms(['versitygw'], consoleOutput().line);
     await removeServer(cluster);
@@ -89,10 +85,7 @@ export class Bucket {
     await this.#cluster.kubectl(ready, { timeoutMs: 150_000 });
   }
 
-  /**
-   * Runs `kubectl quorum restore` against the bucket.
-   * @param path the QuorumBackup's folder in the bucket
-   */
+  /** `path` is the QuorumBackup's folder in the bucket. */
   restore(path: string, ...args: readonly string[]) {
     const from = `https://${this.#address}:${PORT}/${BUCKET}/${path}`;
     const access = ['--credentials', this.#directory, '--ca', join(this.#directory, 'ca.crt')];

@@ -4,7 +4,6 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { type Found, searchBytes } from '@quorum-operator/signer-sidecar/test/credentials/canary-fixture.ts';
 import { processesOf } from './evidence.ts';
 
-/** The matches of a search, and counts of what was searched. */
 export interface Search {
   readonly found: readonly Found[];
   readonly logs: number;
@@ -65,7 +64,6 @@ function searchProcess(place: string, pid: string, secrets: readonly string[]): 
   });
 }
 
-/** The file's content, or undefined if it has disappeared or is unreadable. */
 function contentOf(file: string): Buffer | undefined {
   try {
     return readFileSync(file);
@@ -74,7 +72,6 @@ function contentOf(file: string): Buffer | undefined {
   }
 }
 
-/** Lists the files on all of a process's mounts, except the image's root and kernel file systems. */
 function filesOf(pid: string): string[] {
   const mounts = (contentOf(`/proc/${pid}/mountinfo`) ?? Buffer.alloc(0)).toString().split('\n').filter(Boolean);
   return mounts.flatMap((line) => {
@@ -85,7 +82,7 @@ function filesOf(pid: string): string[] {
   });
 }
 
-/** Lists files recursively. Skips symlinks, whose targets are found under their own paths. */
+/** Skips symlinks, whose targets are found under their own paths. */
 function filesBelow(path: string): string[] {
   try {
     const stats = lstatSync(path);

@@ -24,10 +24,7 @@ export interface Child {
   data?: Record<string, unknown>;
 }
 
-/**
- * Masks the values that differ between otherwise identical networks: public keys, the consortium name, digests and
- * cluster IPs.
- */
+/** Masks the values that differ between otherwise identical networks. */
 function withoutIdentity(text: string, consortium: string): string {
   return text
     .replaceAll(/[A-Za-z0-9+/]{43}=/g, 'KEY')
@@ -37,10 +34,7 @@ function withoutIdentity(text: string, consortium: string): string {
     .replaceAll(/\b10\.\d+\.\d+\.\d+\b/g, 'IP');
 }
 
-/**
- * Lists the objects that the operator created for a consortium, normalized so that two networks can be compared. Each
- * distinct line has the kind, namespace, name, labels, data keys and pod template.
- */
+/** The objects that the operator created for a consortium, normalized so that two networks can be compared. */
 export async function childrenOf(cluster: Cluster, consortium: string): Promise<string[]> {
   const list = async (...what: string[]) => {
     const { stdout } = await cluster.kubectl(['get', ...what, '--all-namespaces', '-o', 'json']);
@@ -50,10 +44,7 @@ export async function childrenOf(cluster: Cluster, consortium: string): Promise<
   return comparable(await list(KINDS, '-l', selector), await list('tesseranodes'), consortium);
 }
 
-/**
- * Normalizes child objects. Omits the keys of deleted TesseraNodes: they are kept to decrypt old payloads, so a new
- * network lacks them.
- */
+/** Omits the keys of deleted TesseraNodes: they are kept to decrypt old payloads, so a new network lacks them. */
 export function comparable(children: readonly Child[], tesseras: readonly Child[], consortium: string): string[] {
   const present = new Set(tesseras.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   const outlived = ({ metadata: { namespace, labels } }: Child) =>

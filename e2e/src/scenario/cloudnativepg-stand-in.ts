@@ -56,7 +56,6 @@ export async function startClusterStandIn(cluster: Cluster, organization: string
   await cluster.kubectl(['wait', `pod/${NAME}-1`, '-n', namespace, '--for=condition=Ready', '--timeout=120s']);
 }
 
-/** Reuses the image of the external database server. */
 async function imageOfServer(cluster: Cluster): Promise<string> {
   const path = 'jsonpath={.items[0].spec.template.spec.containers[0].image}';
   return (await cluster.kubectl(['get', 'deployments', '-n', DATABASE_NAMESPACE, '-o', path])).stdout;

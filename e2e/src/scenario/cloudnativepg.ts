@@ -22,10 +22,7 @@ export function hasCloudNativePg(): boolean {
   return existsSync(programPath('cloudnative-pg')) || process.env.QUORUM_NIGHTLY === '1';
 }
 
-/**
- * Installs CloudNativePG's released manifest with a locally built image, and allows it to create workloads in
- * organization namespaces.
- */
+/** Installs the released manifest with a local image, and allows it to create workloads in organization namespaces. */
 export async function installCloudNativePg(cluster: Cluster, log: (line: string) => void): Promise<void> {
   const { 'cloudnative-pg': program } = await ensurePrograms(['cloudnative-pg'], log);
   const [built] = await buildImages({ targets: ['fixture-cloudnative-pg'], cloudNativePgBinary: program, log });
@@ -49,10 +46,6 @@ interface ExampleOptions {
   readonly driver: string;
 }
 
-/**
- * Applies examples/tessera-cloudnativepg.yaml, adapted to local images, two servers instead of three, one Tessera pod
- * and Development.
- */
 export async function applyDatabaseExample(cluster: Cluster, { postgres, driver }: ExampleOptions): Promise<void> {
   const { stdout } = await cluster.kubectl(['get', 'endpoints', 'kubernetes', '-n', 'default', '-o', 'json']);
   const [{ addresses, ports }] = JSON.parse(stdout).subsets;
@@ -84,7 +77,7 @@ export async function applyDatabaseExample(cluster: Cluster, { postgres, driver 
   await applyManifests(cluster, [catalog, database, role, policy, tessera]);
 }
 
-/** Uninstalls CloudNativePG and deletes all its databases. */
+/** Also deletes all its databases. */
 export async function removeCloudNativePg(cluster: Cluster): Promise<void> {
   const kinds = ['databaseroles', 'clusters', 'imagecatalogs'].map((kind) => `${kind}.postgresql.cnpg.io`).join(',');
   await cluster.kubectl(['delete', kinds, '--all', '--all-namespaces', '--timeout=120s'], { timeoutMs: 150_000 });

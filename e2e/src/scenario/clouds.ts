@@ -31,10 +31,7 @@ function newPair() {
   return { privateKey: base64(d), publicKey: base64(x) };
 }
 
-/**
- * Starts both vault stand-ins with one key each, and waits until they are ready.
- * @param image any image with Node.js
- */
+/** Starts both vault stand-ins with one key each. `image` is any image with Node.js. */
 export async function startClouds(cluster: Cluster, image: string, log: (line: string) => void) {
   const now = new Date();
   const ca = await createCa({ commonName: 'clouds', now, days: 30 });
@@ -102,9 +99,8 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
 }
 
 /**
- * Builds and loads a Tessera stand-in image that trusts the vaults' CA and uses the local Azure login host. A
- * TesseraNode has no field for either.
- * @returns the image name
+ * Builds a Tessera stand-in image that trusts the vaults' CA and uses the local Azure login host, because a TesseraNode
+ * has no field for either. Returns the image name.
  */
 async function loadTessera(cluster: Cluster, ca: string, log: (line: string) => void): Promise<string> {
   const [built] = await buildImages({ targets: ['fixture-tessera'], log });

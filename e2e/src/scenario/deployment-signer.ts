@@ -1,6 +1,5 @@
 import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 
-/** A second signer of organization alpha, with placement Deployment. */
 export const DEPLOYMENT_SIGNER = 'alpha-desk';
 
 export const deploymentSigner = {

@@ -18,7 +18,6 @@ export interface ContainerFacts {
   readonly coreSoftLimit: string;
   readonly coreHardLimit: string;
   readonly coredumpFilter: string;
-  /** Whether a file could be created in the container's `/`. */
   readonly rootWritable: boolean;
 }
 
@@ -29,7 +28,6 @@ interface PodStatus {
 
 const read = (pid: string, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-/** Finds a container's process IDs by its ID in their cgroup paths. */
 export function processesOf(containerId: string): string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -86,7 +84,7 @@ function tryWrite(pid: string): boolean {
   return status === 0;
 }
 
-/** Facts about the processes of each container of a pod. Local clusters only, because it reads the host's /proc. */
+/** Local clusters only, because it reads the host's /proc. */
 export async function podFacts(cluster: Cluster, namespace: string, pod: string): Promise<ContainerFacts[]> {
   const { stdout } = await cluster.kubectl(['get', 'pod', pod, '-n', namespace, '-o', 'json']);
   const { status } = JSON.parse(stdout) as PodStatus;

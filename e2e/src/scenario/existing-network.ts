@@ -11,7 +11,6 @@ import { OUTSIDE, type Outside } from './outside.ts';
 
 export interface NetworkShape {
   readonly chainId: number;
-  /** The text of genesis.json for these validator addresses. */
   genesis(validators: readonly string[]): string;
   readonly flags: readonly string[];
 }
@@ -61,10 +60,7 @@ export class ExistingNetwork {
     );
   }
 
-  /**
-   * Sends about five transactions per second, without retries.
-   * @returns a function that stops the load and returns the hashes
-   */
+  /** Sends about five transactions per second, without retries. The returned function stops and returns the hashes. */
   load(chainId: number): () => Promise<string[]> {
     const wallet = Wallet.createRandom();
     const transfer = { to: wallet.address, gasLimit: 21_000n, gasPrice: 0n, type: 0, chainId };

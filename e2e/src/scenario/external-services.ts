@@ -58,12 +58,11 @@ export class ExternalServices {
     this.#hsm = hsm;
   }
 
-  /** Address of the account whose key is in the HSM. */
   get account(): string {
     return this.#hsm.address;
   }
 
-  /** Starts the services and applies a network that uses them. Also returns bravo's token issuer. */
+  /** Also applies a network that uses the services. */
   static async start(cluster: Cluster, images: Images): Promise<{ parts: ExternalServices; issuer: Issuer }> {
     const hsm = await remoteHsmImage();
     const built = await buildImages({ targets: ['fixture-jdbc-driver'], log: consoleOutput().line });
@@ -89,8 +88,7 @@ export class ExternalServices {
   }
 
   /**
-   * Creates the inputs that are in no backup: the users' JWK Set, the HSM and database credentials, and an empty
-   * database server if there is none.
+   * Creates what no backup contains: the users' JWK Set, HSM and database credentials, and an empty database server.
    */
   async provide(issuer: Issuer): Promise<void> {
     const secret = (name: string, content: object) => ({
@@ -113,7 +111,6 @@ export class ExternalServices {
     await addDatabase(this.#cluster, SIGNER);
   }
 
-  /** Deletes the server with both databases. */
   async loseDatabases(): Promise<void> {
     await removePayloadDatabase(this.#cluster);
     const gone = ['wait', `namespace/${DATABASE_NAMESPACE}`, '--for=delete', '--timeout=120s'];

@@ -10,7 +10,6 @@ export interface FaultCost {
   readonly recovery: number;
 }
 
-/** Formats the row for the test output, in whole seconds: `fault <id> gap=<s> lost=<n> recovery=<s>`. */
 export function faultLine({ id, gap, lost, recovery }: FaultCost): string {
   return `fault ${id} gap=${Math.round(gap)} lost=${lost} recovery=${Math.round(recovery)}`;
 }

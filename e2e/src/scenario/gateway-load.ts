@@ -5,7 +5,6 @@ import { CLIENT_NAMESPACE, gatewayUrl, organizationCa } from '@quorum-operator/t
 import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import type { LoadReport } from '../../fixtures/client/load.ts';
 
-/** A client that sends requests to a gateway continuously until it is stopped. */
 export interface GatewayLoad {
   /** The client's counters so far, or undefined before its first report. */
   report(): Promise<LoadReport | undefined>;
@@ -14,7 +13,6 @@ export interface GatewayLoad {
   stop(): Promise<void>;
 }
 
-/** Starts the client in the client namespace, with a user's token. */
 export async function startGatewayLoad(
   cluster: Cluster,
   images: Images,

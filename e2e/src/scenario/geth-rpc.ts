@@ -22,10 +22,7 @@ export interface Call {
   readonly params?: readonly unknown[];
 }
 
-/**
- * Sends a batch of calls to geth in the network namespace of a process.
- * @returns the results in the order of the calls
- */
+/** Returns the results in the order of the calls. */
 export async function callGethInNetwork<T>(pid: number | string, port: number, calls: readonly Call[]): Promise<T[]> {
   if (calls.length === 0) return [];
   const asked = JSON.stringify(calls.map(({ method, params = [] }) => ({ method, params })));
@@ -49,7 +46,6 @@ export async function callGeth<T>(
   return (await callGethBatch<T>(cluster, namespace, pod, [{ method, params }]))[0]!;
 }
 
-/** Like `callGeth`, for a batch of calls. */
 export async function callGethBatch<T>(
   cluster: Cluster,
   namespace: string,

@@ -1,7 +1,4 @@
-/**
- * Runs AIDE on every Kubernetes node as a host intrusion sensor that needs no kernel driver. It logs the files that
- * changed since its previous scan.
- */
+/** AIDE, a host intrusion sensor that needs no kernel driver, logs the files changed since its previous scan. */
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import type { NodeAgents } from './node-agents.ts';
@@ -32,9 +29,7 @@ WATCHED=ftype+p+u+g+l+n+s+i+m+c
 ${WATCHED.map((folder) => `${mountPathOf(folder)} WATCHED`).join('\n')}
 `;
 
-/**
- * Scans every 30 s and logs each change once. AIDE's exit codes up to 7 describe findings, and higher ones are errors.
- */
+/** Logs each change once. AIDE's exit codes up to 7 describe findings, and higher ones are errors. */
 const SCAN_SCRIPT = `
 aide="aide --config=/etc/aide/aide.conf"
 [ -e /state/seen ] || { $aide --init && mv /state/now /state/seen; } || exit 1

@@ -4,14 +4,11 @@ import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { processesIn } from './evidence.ts';
 
-/**
- * Directory of Tessera's private keys, a memory volume. Only root on the host of a local cluster can read it from
- * outside the pod.
- */
+/** Memory volume with Tessera's private keys. From outside the pod, only root on the host can read it. */
 
 const KEYS = 'run/tessera-keys';
 
-/** Reads the private keys (base64) from the pod's memory volume, with the volume's file system type. */
+/** The keys are base64. */
 export async function keysInMemory(
   cluster: Cluster,
   namespace: string,
@@ -26,7 +23,6 @@ export async function keysInMemory(
   return { keys, fileSystem };
 }
 
-/** The keys in base64, hex and base64url. */
 function formsOf(keys: readonly string[]): string[] {
   return keys.flatMap((key) => {
     const bytes = Buffer.from(key, 'base64');
@@ -35,7 +31,6 @@ function formsOf(keys: readonly string[]): string[] {
   });
 }
 
-/** Searches API objects, logs, processes and volumes for the keys, and returns a description of each match. */
 export async function findKeys(
   cluster: Cluster,
   keys: readonly string[],

@@ -13,7 +13,6 @@ export async function getPod(cluster: Cluster, namespace: string, name: string):
   return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Pod);
 }
 
-/** Whether `pod` is Ready and has another UID than `before`. */
 export function isReplaced(pod: Pod | undefined, before: Pod | undefined): boolean {
   const ready = pod?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
   return ready && pod?.metadata.uid !== before?.metadata.uid;
@@ -34,7 +33,7 @@ export async function killPod(cluster: Cluster, namespace: string, name: string)
   await cluster.kubectl(['delete', 'pod', name, '-n', namespace, '--grace-period=0', '--force']);
 }
 
-/** Kills a pod and returns the seconds until its replacement is Ready. */
+/** Returns the seconds until the replacement is Ready. */
 export async function killUntilReplaced(cluster: Cluster, namespace: string, name: string): Promise<number> {
   const before = await getPod(cluster, namespace, name);
   const killed = performance.now();
@@ -47,7 +46,7 @@ export async function killUntilReplaced(cluster: Cluster, namespace: string, nam
   return (performance.now() - killed) / 1000;
 }
 
-/** Kills all pods with a label and returns the seconds until as many replacements are Ready. */
+/** Returns the seconds until as many replacements are Ready. */
 export async function killAllUntilReplaced(cluster: Cluster, namespace: string, label: string): Promise<number> {
   const labelled = async () => {
     const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', label, '-o', 'json']);
@@ -65,7 +64,6 @@ export async function killAllUntilReplaced(cluster: Cluster, namespace: string, 
   return (performance.now() - killed) / 1000;
 }
 
-/** Sends a signal to a process, ignoring one that has already exited. */
 export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);

@@ -30,10 +30,7 @@ async function loadRuns(cluster: Cluster): Promise<boolean> {
   return (await cluster.kubectl([...pods, 'jsonpath={.items[*].status.phase}'])).stdout.includes('Running');
 }
 
-/**
- * Kills a validator's pod with SIGKILL while a user sends one transaction per second, and watches the chain until the
- * pod is Ready. Repeats if no block was mined in between. Local clusters only.
- */
+/** Uses SIGKILL while a user sends one transaction per second. Local clusters only. */
 export async function killValidatorUnderLoad(
   cluster: Cluster,
   images: Images,

@@ -19,12 +19,10 @@ export async function quorumInClusterNetwork(cluster: Cluster, directory: string
   return runQuorum('nsenter', [...enter, PROGRAM, ...args, '--kubeconfig', kubeconfig]);
 }
 
-/** Runs `kubectl quorum` without a cluster, in the network namespace of a process. */
 export function quorumInProcessNetwork(pid: number, ...args: string[]) {
   return runQuorum('nsenter', ['--target', `${pid}`, '--net', '--', process.execPath, PROGRAM, ...args]);
 }
 
-/** Runs `kubectl quorum`. Without `cluster` it has no kubeconfig. */
 export async function quorum(cluster: Cluster | undefined, ...args: string[]) {
   const access = cluster === undefined ? [] : ['--kubeconfig', cluster.kubeconfig];
   const context = cluster?.context === undefined ? [] : ['--context', cluster.context];

@@ -11,7 +11,7 @@ interface Manifest {
   metadata: { name: string; namespace?: string };
 }
 
-/** Lists the objects that must survive a deletion, with their UIDs: node keys, CAs, tokens, PINs and PVCs. */
+/** The objects that must survive a deletion, with their UIDs. */
 export async function survivors(cluster: Cluster): Promise<string[]> {
   const { stdout } = await cluster.kubectl(['get', 'secrets,persistentvolumeclaims', '-A', '-o', 'json']);
   const { items } = JSON.parse(stdout) as {
@@ -25,10 +25,7 @@ export async function survivors(cluster: Cluster): Promise<string[]> {
   return lasting.map(({ kind, metadata: { namespace, name, uid } }) => `${kind} ${namespace}/${name} ${uid}`).sort();
 }
 
-/**
- * Deletes all resources of the four kinds and waits until their pods are gone. Deletes the Consortium first, because
- * otherwise each validator would wait to be voted out.
- */
+/** Deletes all four kinds, the Consortium first: otherwise each validator would wait to be voted out. */
 export async function deleteConsortium(cluster: Cluster): Promise<void> {
   for (const kind of KINDS.split(',')) {
     await cluster.kubectl(['delete', kind, '--all', '--all-namespaces', '--wait=true', '--timeout=120s'], {
@@ -54,10 +51,7 @@ export async function deleteNamespaces(cluster: Cluster, consortium: string): Pr
   await cluster.kubectl(['delete', ...namespaces, '--ignore-not-found', '--timeout=240s'], { timeoutMs: 270_000 });
 }
 
-/**
- * Applies the example under another consortium name, one manifest at a time in reverse order, with a pause for the
- * operator after each. Returns the reasons that the resources reported in the meantime.
- */
+/** Applies the example under another consortium name. Returns the reasons that resources reported meanwhile. */
 export async function applyInReverse(cluster: Cluster, from: string, to: string, issuer: Issuer): Promise<string> {
   const text = (await readFile(EXAMPLE, 'utf8')).replaceAll(new RegExp(`\\b${from}\\b`, 'g'), to);
   const manifests = parseAllDocuments(text)
@@ -65,7 +59,7 @@ export async function applyInReverse(cluster: Cluster, from: string, to: string,
     .filter((manifest): manifest is Manifest => manifest !== null);
   const namespaces = manifests.filter(({ kind }) => kind === 'Namespace');
   const others = manifests.filter(({ kind }) => kind !== 'Namespace').reverse();
-  await applyManifests(cluster, namespaces); // Namespaces must exist before their objects.
+  await applyManifests(cluster, namespaces);
   const reasons = new Set<string>();
   for (const manifest of others) {
     await applyManifests(cluster, [manifest]);

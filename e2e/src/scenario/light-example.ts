@@ -13,10 +13,7 @@ interface Manifest {
   spec?: { signerRef?: object; role?: string; organization?: string; rpc?: object };
 }
 
-/**
- * Starts a new example network with only one member, signer and Tessera. For scenarios that wait for blocks, which a
- * busy host delays.
- */
+/** A new example network with one member, signer and Tessera, because a busy host delays blocks. */
 export async function lightExample(cluster: Cluster): Promise<Map<string, Issuer>> {
   await removeNetworks(cluster);
   const issuers = await applyExample(cluster, lighter(await readFile(EXAMPLE, 'utf8')));

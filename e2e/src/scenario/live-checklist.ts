@@ -1,7 +1,6 @@
 import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
-/** Expected verdict of a row in the checklist report. */
 export interface ExpectedRow {
   readonly id: string;
   /** Name of the object. If absent, all rows of the control must match. */
@@ -16,13 +15,11 @@ export interface FailingRow {
   readonly reason: string;
 }
 
-/** The consortium's current ChecklistReport, or undefined if there is none. */
 export async function liveReport(cluster: Cluster, consortium: string): Promise<ChecklistReport | undefined> {
   const { stdout } = await cluster.kubectl(['get', 'checklistreport', consortium, '--ignore-not-found', '-o', 'json']);
   return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as ChecklistReport);
 }
 
-/** Groups failing rows into sorted object names, keyed by `id: reason`. */
 export function failingRows(rows: readonly FailingRow[]): Record<string, string[]> {
   const by = Map.groupBy(rows, ({ id, reason }) => `${id}: ${reason}`);
   return Object.fromEntries(
@@ -30,7 +27,6 @@ export function failingRows(rows: readonly FailingRow[]): Record<string, string[
   );
 }
 
-/** The report's failing rows, optionally only those that Development relaxes or only the others. */
 export function failingOf(report: ChecklistReport | undefined, wanted?: { readonly relaxed: boolean }): FailingRow[] {
   return (report?.controls ?? []).flatMap(({ id, scopes }) =>
     scopes
@@ -44,9 +40,8 @@ export function failingOf(report: ChecklistReport | undefined, wanted?: { readon
 const PROMISED_SECONDS = 60;
 
 /**
- * Describes the rows that reached the expected verdict too late. Uses the operator's timestamps, so the time to read
- * the report does not count.
- * @param since Unix time of the fault, in milliseconds
+ * Uses the operator's timestamps, so the time to read the report does not count. `since` is the Unix time of the fault
+ * in ms.
  */
 export function lateRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[], since: number): string[] {
   return wanted.flatMap(({ id, name, verdict, reason }) =>
@@ -59,7 +54,6 @@ export function lateRows(report: ChecklistReport | undefined, wanted: readonly E
   );
 }
 
-/** Describes the expectations that the report does not meet. Empty if it meets all. */
 export function unmetRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[]): string[] {
   if (report === undefined) return ['there is no report'];
   return wanted.flatMap(({ id, name, verdict, reason }) => {

@@ -14,15 +14,12 @@ export const COLLECTORS: NodeAgents = {
   selector: 'app.kubernetes.io/name=opentelemetry-collector',
 };
 
-/**
- * Applies examples/log-collector.yaml with another image. Its pods wait for a configuration that the chart installs.
- */
+/** The pods wait for a configuration that the chart installs. */
 export async function startCollectors(cluster: Cluster, image: string): Promise<void> {
   const input = (await readFile(EXAMPLE, 'utf8')).replace(OFFICIAL, image);
   await cluster.kubectl(['apply', '-f', '-'], { input });
 }
 
-/** Paths of the collectors' output files on the nodes of a local cluster. */
 export function collectedFiles(cluster: string, kubeNodeCount: number): string[] {
   const first = layout(cluster);
   return [first, ...additionalNodes(first, kubeNodeCount - 1)].map(({ node, varLog }) =>

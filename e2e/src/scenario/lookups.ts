@@ -29,10 +29,7 @@ const PROGRAM = `
   process.stdout.write(JSON.stringify({ asked, unanswered }), () => process.exit());
 `;
 
-/**
- * Counts DNS queries and lost responses in a pod's network namespace while `work` runs. Local clusters only.
- * @param container name of a container of the pod
- */
+/** Counts DNS queries and lost responses in a pod's network namespace while `work` runs. Local clusters only. */
 export async function lookupsDuring(
   cluster: Cluster,
   { namespace, pod, container }: { namespace: string; pod: string; container: string },

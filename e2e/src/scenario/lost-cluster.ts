@@ -45,10 +45,7 @@ export async function openSecondCluster(before: Cluster, name: string, images: I
   return cluster;
 }
 
-/**
- * Follows examples/old-chain.yaml: copies a geth data directory to a volume in alpha's namespace, which must not be
- * labelled yet.
- */
+/** Follows examples/old-chain.yaml. Alpha's namespace must not be labelled yet. */
 export async function importChainData(cluster: Cluster, images: Images, folder: string): Promise<void> {
   await cluster.kubectl(['wait', 'serviceaccount/default', '-n', NAMESPACE, '--for=create', '--timeout=60s']);
   const input = (await readFile(OLD_CHAIN, 'utf8')).replaceAll('QUORUM_IMAGE', imageOf(images, 'fixture-goquorum'));

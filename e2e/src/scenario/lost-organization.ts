@@ -10,10 +10,7 @@ import { confirmDeletion } from './confirm-deletion.ts';
 const NAMESPACE = organizationNamespace('alpha');
 const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');
 
-/**
- * Deletes an organization's namespace, and waits until the operator has created an empty one.
- * @param validator name of the validator in the namespace, if any
- */
+/** Waits until the operator has created an empty namespace in place of the deleted one. */
 export async function loseNamespace(cluster: Cluster, namespace: string, validator?: string): Promise<void> {
   const uid = async () =>
     (await cluster.kubectl(['get', 'namespace', namespace, '--ignore-not-found', '-o', 'jsonpath={.metadata.uid}']))
@@ -45,10 +42,7 @@ interface Restored {
   spec: object;
 }
 
-/**
- * Applies selected resources from the output of `kubectl quorum restore --to`.
- * @param more extra spec fields, by resource name
- */
+/** `restored` is the output of `kubectl quorum restore --to`. `more` has extra spec fields by resource name. */
 export async function applyRestored(
   cluster: Cluster,
   restored: string,
@@ -74,7 +68,6 @@ interface ResourceIdentity {
   };
 }
 
-/** The public identities of an organization's nodes, Tesseras and signers, and its CA. */
 export async function identityOf(cluster: Cluster, organization: string) {
   const kinds = 'quorumnodes,tesseranodes,hsmsigners';
   const { stdout } = await cluster.kubectl(['get', kinds, '-n', organizationNamespace(organization), '-o', 'json']);
@@ -90,10 +83,7 @@ export async function identityOf(cluster: Cluster, organization: string) {
   return { members: Object.fromEntries(members), ca: await organizationCa(cluster, organization) };
 }
 
-/**
- * Follows examples/load-database.yaml: loads the dump into the empty database of alpha's signer. Needs a declared
- * emergency.
- */
+/** Follows examples/load-database.yaml for alpha's signer. Needs an empty database and a declared emergency. */
 export async function loadSignerDatabase(cluster: Cluster, images: Images, restored: string): Promise<void> {
   const dump = join(restored, 'databases', 'signer-alpha-signer.ndjson');
   // Wait for the Secret first, because the kubelet backs off exponentially when a mount fails.

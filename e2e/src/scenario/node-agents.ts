@@ -1,6 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
-/** A platform DaemonSet that runs on every Kubernetes node, with the pod selector that the chart's values use. */
+/** A platform DaemonSet, with the pod selector that the chart's values use. */
 export interface NodeAgents {
   readonly namespace: string;
   readonly daemonSet: string;

@@ -5,7 +5,6 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { confirmDeletion } from './confirm-deletion.ts';
 import { deleteNamespaces } from './lifecycle.ts';
 
-/** Removes other networks left by earlier scenarios, applies the example and waits until it is Ready. */
 export async function onlyExample(cluster: Cluster): Promise<Map<string, Issuer>> {
   await removeNetworks(cluster, CONSORTIUM);
   const issuers = await applyExample(cluster);
@@ -13,10 +12,7 @@ export async function onlyExample(cluster: Cluster): Promise<Map<string, Issuer>
   return issuers;
 }
 
-/**
- * Removes all networks except the named one, with their keys and data. Deletes each Consortium before its namespaces,
- * so that its validators are not voted out one by one.
- */
+/** Also deletes keys and data. Each Consortium goes before its namespaces, so that no validator is voted out. */
 export async function removeNetworks(cluster: Cluster, except?: string): Promise<void> {
   const consortiums = await names(cluster, 'consortiums', '{.items[*].metadata.name}');
   const held = await names(cluster, 'namespaces', '{.items[*].metadata.labels.quorum-operator\\.io/consortium}');

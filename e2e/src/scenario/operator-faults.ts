@@ -4,12 +4,11 @@ import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
 
-/** Kills all operator pods. */
 export async function killOperator(cluster: Cluster): Promise<void> {
   await Promise.all((await operatorPods(cluster)).map((name) => killPod(cluster, OPERATOR_NAMESPACE, name)));
 }
 
-/** Kills all operator pods and returns the seconds until a new process holds the leader Lease. */
+/** Returns the seconds until a new process holds the leader Lease. */
 export async function killOperatorUntilNewLeader(cluster: Cluster): Promise<number> {
   const before = await leader(cluster);
   const killed = performance.now();
@@ -18,9 +17,8 @@ export async function killOperatorUntilNewLeader(cluster: Cluster): Promise<numb
 }
 
 /**
- * Blocks only the operator's route to the API server for some seconds. The leader then gives up its Lease. Local
- * clusters only.
- * @returns the seconds from the route's return until another process leads
+ * Blocks the operator's route to the API server, so that the leader gives up its Lease. Local clusters only. Returns
+ * the seconds from the route's return until another process leads.
  */
 export async function cutOffOperator(cluster: Cluster, seconds: number): Promise<number> {
   const before = await leader(cluster);
@@ -39,8 +37,7 @@ export async function cutOffOperator(cluster: Cluster, seconds: number): Promise
 
 /**
  * Freezes the leader until another process takes over, then resumes it, so that both believe they lead. Local clusters
- * only.
- * @returns the seconds until the former leader exits
+ * only. Returns the seconds until the former leader exits.
  */
 export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   const before = await leader(cluster);
@@ -59,10 +56,7 @@ export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   return (performance.now() - woken) / 1000;
 }
 
-/**
- * Scales the operator to zero.
- * @returns a function that scales it back up and waits for a leader
- */
+/** The returned function scales the operator back up and waits for a leader. */
 export async function stopOperator(cluster: Cluster): Promise<() => Promise<void>> {
   const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
   const { stdout: replicas } = await cluster.kubectl(['get', ...deployment, '-o', 'jsonpath={.spec.replicas}']);
@@ -90,13 +84,12 @@ async function processOf(cluster: Cluster, pod: string): Promise<number> {
   return Number(pid);
 }
 
-/** Holder identity of the leader Lease, or empty while there is no leader. */
+/** Empty while there is no leader. */
 async function leader(cluster: Cluster): Promise<string> {
   const path = 'jsonpath={.spec.holderIdentity}';
   return (await cluster.kubectl(['get', 'lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE, '-o', path])).stdout;
 }
 
-/** Waits for a leader other than `before`, and returns the seconds since `since`. */
 async function waitForNewLeader(cluster: Cluster, before: string, since: number): Promise<number> {
   await until(async () => !['', before].includes(await leader(cluster)), {
     timeoutMs: 180_000,

@@ -9,11 +9,8 @@ import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 /** Documentation addresses (RFC 5737). Only the route created here leads to them. */
 const GATEWAY = '192.0.2.1';
 export const OUTSIDE = {
-  /** A remote member's host. */
   member: '192.0.2.10',
-  /** The remote member's address range. */
   memberRange: '192.0.2.8/29',
-  /** An unrelated host. */
   unrelated: '192.0.2.100',
 } as const;
 
@@ -38,9 +35,7 @@ export type UpcheckResult = { readonly status: number } | { readonly error: stri
 export interface Outside {
   /** A process in the network's namespace, for `nsenter`. */
   readonly pid: number;
-  /** Opens a TCP connection from one of the network's addresses. */
   reach(from: string, host: string, port: number, timeoutMs?: number): Promise<Reached>;
-  /** Requests `/upcheck` over TLS from one of the network's addresses. */
   upcheck(from: string, host: string, port: number, tls: ClientTls): Promise<UpcheckResult>;
   close(): Promise<void>;
 }

@@ -28,7 +28,6 @@ export const databaseSpec = {
   caConfigMapRef: { name: 'payloads-ca', key: 'ca.crt' },
 } as const;
 
-/** `databaseSpec` with the server's pod labels. */
 export const labelledSpec = { ...databaseSpec, podLabels: { app: NAME } } as const;
 
 /** Password Secret for a second database on the server, whose user has no certificate. */
@@ -46,7 +45,6 @@ const byPassword = (user: string) => `hostssl ${user} ${user} all scram-sha-256`
 const createUserCommand = (user: string) =>
   `printf "CREATE ROLE ${user} LOGIN PASSWORD '%s'\\nCREATE DATABASE ${user} OWNER ${user}\\n" "$(cat /tls/password)" | postgres --single -D /data/pg postgres >/dev/null`;
 
-/** Shell command that initializes and starts the server. */
 const start = (withPassword: string | undefined) => {
   const lines = ['local all all trust', ...(withPassword ? [byPassword(withPassword)] : []), byCertificate];
   return [
@@ -60,10 +58,8 @@ const start = (withPassword: string | undefined) => {
 };
 
 /**
- * Starts the server and waits until it is ready.
- * @param clients CA of the client certificates, in PEM. Defaults to the server's CA.
- * @param password password of the `passwordSpec` user. If absent, that user is not created.
- * @param beside namespaces that get the ConfigMap with the server's CA
+ * `clients` is the CA of the client certificates in PEM, by default the server's CA. The `passwordSpec` user exists
+ * only with `password`. The namespaces in `beside` get the ConfigMap with the server's CA.
  */
 export async function startPayloadDatabase(
   cluster: Cluster,
@@ -108,10 +104,7 @@ export async function startPayloadDatabase(
   });
 }
 
-/**
- * Generates the files for the server's Secret, and returns them with the server's CA in PEM. `clients` is the CA of the
- * client certificates.
- */
+/** Files for the server's Secret. `clients` is the CA of the client certificates. CAs are PEM. */
 export async function serverFiles(
   host: string,
   { clients, password }: { readonly clients?: string | undefined; readonly password?: string | undefined },
@@ -124,10 +117,7 @@ export async function serverFiles(
   return { ca: ca.certificatePem, files: password ? { ...files, password } : files };
 }
 
-/**
- * Pod spec of the server, which mounts its files from Secret `payloads`.
- * @param withPassword a user who gets a password and a database of the same name. All others use certificates.
- */
+/** `withPassword` names a user who gets a password and a database of that name. Others use certificates. */
 export function serverPod(image: string, withPassword: string | undefined): PodSpec {
   return {
     ...restrictedPod(POSTGRES_UID),
@@ -164,10 +154,7 @@ export async function trustClients(cluster: Cluster, ca: string): Promise<void> 
   await cluster.kubectl(exec, { input: `\n${ca}\n` });
 }
 
-/**
- * Creates a database and an owner of the same name, unless they exist. The owner authenticates with a certificate for
- * that name.
- */
+/** The database's owner has the same name, and authenticates with a certificate for that name. */
 export async function addDatabase(cluster: Cluster, name: string): Promise<void> {
   const psql = ['exec', '-i', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--', 'psql', '-h', '/data', '-U', USER];
   const input = [

@@ -28,10 +28,7 @@ interface PayloadClient {
   readonly node: string;
 }
 
-/**
- * Builds the Job of a user's ethers client.
- * @param session whether the user signs and therefore needs a session
- */
+/** `session` is true if the user signs. */
 async function clientJob(client: PayloadClient, env: Record<string, string>, session: boolean): Promise<ClientJob> {
   const { cluster, images, issuer, user, node } = client;
   const password = session ? (await enrolUsers(cluster, images, issuer, node, [user])).get(user) : undefined;
@@ -69,7 +66,6 @@ async function run(
   return lines.slice(0, -1);
 }
 
-/** Sends private transactions from the organization's HSM account, and returns their hashes and digests. */
 export async function sendPayloads(
   client: PayloadClient,
   payloads: readonly string[],
@@ -79,7 +75,6 @@ export async function sendPayloads(
   return (await run(client, env, true)) as unknown as SentPayload[];
 }
 
-/** Sends a payload that cannot be distributed, and returns the gateway's error. */
 export async function refusedPayload(
   client: PayloadClient,
   payload: string,
@@ -89,7 +84,7 @@ export async function refusedPayload(
   return (await run(client, env, true))[0] as unknown as RefusedPayload;
 }
 
-/** Reads payloads from the node's Tessera. A payload is an empty string if that Tessera is not a party. */
+/** A payload is an empty string if the node's Tessera is not a party. */
 export async function readPayloads(client: PayloadClient, digests: readonly string[]): Promise<string[]> {
   const lines = await run(client, { DIGESTS: digests.join() }, false);
   return lines.map(({ payload, error }) => (typeof payload === 'string' ? payload : `error: ${error}`));

@@ -19,7 +19,7 @@ const FILL_IN = '2. Fill in the settings';
 /** The user's home directory. It is removed with the cluster. */
 const homeOf = (cluster: Cluster) => join(clusterDirectory(cluster.name), 'home');
 
-/** Runs steps 1 to 8. @throws if a command fails */
+/** Runs steps 1 to 8, and throws if a command fails. */
 export async function followGuide({ cluster, images, organizations }: Platform, output: Output): Promise<void> {
   const copy = join(homeOf(cluster), 'quorum-production');
   const step = async (heading: string) => {
@@ -46,7 +46,7 @@ export async function followGuide({ cluster, images, organizations }: Platform, 
   await step('8. Add your attestations');
 }
 
-/** Runs the commands under a heading in a new shell. @returns standard output */
+/** Runs the commands under a heading in a new shell, and returns their stdout. */
 export function runStep(cluster: Cluster, heading: string): Promise<string> {
   return runCommands(cluster, commandsUnder(PAGE, FILL_IN) + commandsUnder(PAGE, heading));
 }
@@ -57,7 +57,6 @@ function runCommands(cluster: Cluster, script: string): Promise<string> {
   return shell(script, { HOME, PATH, KUBECONFIG: cluster.kubeconfig });
 }
 
-/** Creates an empty home directory with kubectl, Helm and the plugin. */
 async function prepareHome(home: string): Promise<void> {
   const bin = join(home, 'bin');
   await rm(home, { recursive: true, force: true });

@@ -47,11 +47,7 @@ export interface Platform {
   readonly organizations: readonly Handover[];
 }
 
-/**
- * Starts a cluster with images, sensors, collectors and a database server, and creates each organization's tokens and issuer.
- * Nothing of the operator is installed.
- * @param goquorumBinary a GoQuorum geth for linux
- */
+/** Nothing of the operator is installed. `goquorumBinary` is a GoQuorum geth for Linux. */
 export async function openPlatform(name: string, goquorumBinary: string, output: Output): Promise<Platform> {
   const files = await imageFiles(goquorumBinary, output);
   const all = Object.values(files);
@@ -102,10 +98,7 @@ async function byDigest(cluster: string, files: Record<keyof Images, ImageFile>)
   return Object.fromEntries(Object.entries(files).map(([of, { name }]) => [of, pinned.get(name)!])) as Images;
 }
 
-/**
- * Starts one server that stands in for those of all organizations. It has none of their databases yet.
- * @returns the server's CA, in PEM
- */
+/** One server stands in for those of all organizations, and has no database yet. Returns its CA in PEM. */
 async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<string> {
   const place = ['-n', DATABASE_NAMESPACE, '--ignore-not-found'];
   if ((await cluster.kubectl(['get', 'deployments', ...place, '-o', 'name'])).stdout === '') {
@@ -115,9 +108,7 @@ async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<st
   return (await cluster.kubectl(['get', ...ca, ...place])).stdout;
 }
 
-/**
- * Writes an organization's files. Tokens are created once per cluster, because new tokens would hold other accounts.
- */
+/** Tokens are created once per cluster, because new tokens would hold other accounts. */
 async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
   const directory = join(clusterDirectory(cluster.name), 'handover', name);
   const write = async (file: string, content: string | Buffer) => {

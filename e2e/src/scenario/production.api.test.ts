@@ -1,7 +1,4 @@
-/**
- * Validates examples/production, filled in as in the Production scenario, against the CRDs on a real API server and the
- * chart's schema.
- */
+/** Validates examples/production, filled in as in the Production scenario, against the CRDs and the chart. */
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -36,7 +36,6 @@ export interface OrganizationFacts {
 
 type Settings = Readonly<Record<string, string | number | object>>;
 
-/** Fills in settings.env and attestations.env in a copy of the example. */
 export async function fillInNetwork(directory: string, images: ProductionImages): Promise<void> {
   await fillIn(join(directory, 'settings.env'), networkSettings(images));
   await fillIn(join(directory, 'attestations.env'), attestations(Date.now()));
@@ -112,10 +111,7 @@ function attestations(now: number): Settings {
   };
 }
 
-/**
- * Sets values in an env file. Lists and objects are written as JSON, which is valid YAML.
- * @throws if the file lacks a setting
- */
+/** Lists and objects are written as JSON, which is valid YAML. Throws if the env file lacks a setting. */
 async function fillIn(file: string, settings: Settings): Promise<void> {
   let text = await readFile(file, 'utf8');
   for (const [name, value] of Object.entries(settings)) {

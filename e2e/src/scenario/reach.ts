@@ -12,10 +12,7 @@ export interface Prober {
   readonly allowed: readonly string[];
 }
 
-/**
- * Outcomes by prober and target: `connected`, `timeout`, an error code such as ECONNREFUSED, or the Job's log if it
- * printed no result.
- */
+/** By prober and target: `connected`, `timeout`, an error code, or the Job's log if it printed no result. */
 export type ProbeResults = Record<string, Record<string, string>>;
 
 /** `host:port` by target name. */
@@ -24,10 +21,7 @@ type Targets = Readonly<Record<string, string>>;
 /** Attempts for an allowed connection. On a busy host, NetworkPolicy verdicts can be slow. */
 const ROUNDS = 3;
 
-/**
- * Runs one Job per prober, each connecting to all targets concurrently. Retries only allowed connections that failed,
- * so a forbidden connection that succeeded once is always reported.
- */
+/** Retries only allowed connections, so a forbidden connection that succeeded once is always reported. */
 export async function probeAll(
   cluster: Cluster,
   image: string,
@@ -97,7 +91,6 @@ async function probe(
   );
 }
 
-/** Expected outcomes: every prober reaches its allowed targets, and all other connections time out. */
 export function expectedResults(probers: readonly Prober[], targets: object): ProbeResults {
   const names = Object.keys(targets);
   return Object.fromEntries(

@@ -13,7 +13,6 @@ const IMAGE_BUILD = join('e2e', 'src', 'images', 'main.ts');
 const CHART = join('charts', 'quorum-operator');
 
 export interface Release {
-  /** Directory of the Helm chart. */
   readonly chart: string;
   readonly examples: string;
   readonly images: readonly BuiltImage[];

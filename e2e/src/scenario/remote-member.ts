@@ -12,7 +12,6 @@ const NAMESPACE = organizationNamespace(ORGANIZATION);
 /** A separate field manager, so that the example's fields stay untouched. */
 const FIELD_MANAGER = 'remote-member';
 
-/** A node that is reachable from outside the cluster. */
 export interface ExposedNode {
   readonly node: string;
   /** The node's `status.externalEnode`. `host` and `port` are its parts. */
@@ -49,10 +48,7 @@ const consortium = (organizations: object[]) => ({
   spec: { organizations },
 });
 
-/**
- * Adds a remote organization to the example's network, and gives charlie a member with a NodePort on this Kubernetes
- * node address. Waits until the member is Ready.
- */
+/** Adds a remote organization to the example, and gives charlie a member with a NodePort. */
 export async function join(cluster: Cluster, kubeNodeAddress: string): Promise<ExposedNode> {
   const enode = `enode://${'e'.repeat(128)}@${OUTSIDE.member}:30303?discport=0`;
   const remote = { cidrs: [OUTSIDE.memberRange], enodes: [enode] };
@@ -73,10 +69,7 @@ export async function join(cluster: Cluster, kubeNodeAddress: string): Promise<E
 /** Documentation address (RFC 5737) for the simulated load balancer. The Kubernetes nodes accept traffic sent to it. */
 const BALANCER = '203.0.113.50';
 
-/**
- * Switches the node's exposure to LoadBalancer. Simulates the cloud controller by writing the address into the
- * Service's status. Waits until the node is Ready at that address.
- */
+/** Simulates the cloud controller by writing the address into the Service's status. */
 export async function exposeByLoadBalancer(cluster: Cluster): Promise<ExposedNode> {
   await apply(cluster, node({ type: 'LoadBalancer' }));
   const service = `${NODE}-p2p-external`;
@@ -96,10 +89,7 @@ export async function exposeByLoadBalancer(cluster: Cluster): Promise<ExposedNod
   return serving(cluster, BALANCER, 30303);
 }
 
-/**
- * Switches the node's exposure to Address, for which the operator creates no Service, and creates the NodePort Service
- * as a platform team would.
- */
+/** The operator creates no Service for exposure Address, so this creates one as a platform team would. */
 export async function exposeByAddress(cluster: Cluster, kubeNodeAddress: string, port: number): Promise<ExposedNode> {
   await apply(cluster, node({ type: 'Address', address: `${kubeNodeAddress}:${port}` }));
   await apply(cluster, {
@@ -142,7 +132,6 @@ async function waitForField(cluster: Cluster, kind: string, name: string, path: 
   return text;
 }
 
-/** Switches the node's exposure to None, and waits until its external Service is deleted. */
 export async function hide(cluster: Cluster): Promise<void> {
   await apply(cluster, node({ type: 'None' }));
   await cluster.kubectl(['wait', `service/${NODE}-p2p-external`, '-n', NAMESPACE, '--for=delete', '--timeout=60s'], {
@@ -150,10 +139,8 @@ export async function hide(cluster: Cluster): Promise<void> {
   });
 }
 
-/** The example's Tessera that gets exposed. */
 const TESSERA = { name: 'alpha-tessera', namespace: organizationNamespace('alpha') } as const;
 export const TESSERA_HOST = 'tm.alpha.example';
-/** Port of the remote member's Tessera. */
 export const REMOTE_TESSERA_PORT = 8443;
 
 /** Applies both changes together, so that the Tesseras restart only once. */
@@ -164,8 +151,7 @@ const applyBoth = (cluster: Cluster, organizations: object[], spec: object) => {
 
 /**
  * Adds a remote organization with a Tessera, and exposes alpha's Tessera by NodePort. All Tesseras then restart, one at
- * a time.
- * @returns the node port and the remote Tessera's certificate
+ * a time. Returns the node port and the remote Tessera's certificate.
  */
 export async function joinWithTessera(cluster: Cluster): Promise<{ port: number; certificate: IssuedCertificate }> {
   const now = new Date();
@@ -197,7 +183,6 @@ async function tesseraUrl(cluster: Cluster): Promise<string> {
   return (await cluster.kubectl(['get', 'tesseranode', name, '-n', namespace, '-o', 'jsonpath={.status.url}'])).stdout;
 }
 
-/** Removes the remote organization and the exposed member, including the member's key, Service and volume. */
 export async function leave(cluster: Cluster): Promise<void> {
   const remove = (...what: string[]) =>
     cluster.kubectl(['delete', ...what, '-n', NAMESPACE, '--ignore-not-found', '--wait=true', '--timeout=120s'], {

@@ -1,6 +1,6 @@
 import type { PodSpec, SecurityContext } from '@quorum-operator/common/kube/manifests.ts';
 
-/** Pod spec fields that Pod Security `restricted` requires, for servers that the scenarios run. */
+/** Required by Pod Security `restricted`. */
 export const restrictedPod = (uid: number): Partial<PodSpec> => ({
   automountServiceAccountToken: false,
   securityContext: {
@@ -12,7 +12,6 @@ export const restrictedPod = (uid: number): Partial<PodSpec> => ({
   },
 });
 
-/** Container `securityContext` that Pod Security `restricted` requires. */
 export const restrictedContainer: SecurityContext = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,

@@ -25,10 +25,7 @@ export const PULL_SECRET = 'registry';
 /** Namespaces of the platform and of applications. Their pods run on the first Kubernetes node and need no label. */
 export const EXEMPT_NAMESPACES = ['kube-system', DNS.namespace, CLIENT_NAMESPACE];
 
-/**
- * Starts the restrictive cluster.
- * @param client the application's image, the only one that is preloaded
- */
+/** `client` is the application's image, the only one that is preloaded. */
 export async function openRestrictiveCluster(
   name: string,
   registry: TestRegistry,
@@ -56,7 +53,6 @@ async function trustRegistry(hosts: string, { host, caFile }: TestRegistry): Pro
   await writeFile(join(hosts, host, 'hosts.toml'), `[host."https://${host}"]\nca = ${JSON.stringify(caFile)}\n`);
 }
 
-/** The registry's login as a pull Secret in each namespace. */
 export async function pullSecrets({ authFile }: TestRegistry, namespaces: readonly string[]): Promise<object[]> {
   const stringData = { '.dockerconfigjson': await readFile(authFile, 'utf8') };
   return namespaces.map((namespace) => ({

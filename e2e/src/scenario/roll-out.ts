@@ -21,14 +21,13 @@ export interface Node {
   };
 }
 
-/** The example's QuorumNodes, with their status. */
 export async function quorumNodes(cluster: Cluster): Promise<Node[]> {
   const { stdout } = await cluster.kubectl(['get', 'quorumnodes', '-A', '-o', 'json']);
   const { items } = JSON.parse(stdout) as { items: Node[] };
   return items.filter(({ metadata }) => metadata.namespace.startsWith(`${CONSORTIUM}-`));
 }
 
-/** Pod of each validator of the example, by organization. */
+/** Keyed by organization. */
 export async function validatorPods(cluster: Cluster): Promise<Map<string, PodState>> {
   const selector = 'quorum-operator.io/role=validator';
   const { stdout } = await cluster.kubectl(['get', 'pods', '-A', '-l', selector, '-o', 'json']);
@@ -58,10 +57,7 @@ export interface Watched {
   readonly order: string[];
 }
 
-/**
- * Watches until every validator's pod is replaced and Ready, or throws after `seconds`.
- * @param onReplaced awaited after each replacement, with the number replaced so far
- */
+/** Throws unless all validators' pods are replaced and Ready in time. `onReplaced` gets the count so far. */
 export async function watchReplacement(
   cluster: Cluster,
   seconds: number,
@@ -125,7 +121,7 @@ export async function sendWhile<T>(
 /** Transactions per client Job. */
 const BATCH = 30;
 
-/** Sets the log verbosity of all validators, a harmless change that restarts them. */
+/** A harmless change that restarts all validators. */
 export async function setVerbosity(cluster: Cluster, verbosity: number): Promise<void> {
   const patch = JSON.stringify({ spec: { logging: { verbosity } } });
   for (const organization of ORGANIZATIONS) {
@@ -143,13 +139,12 @@ export async function setVerbosity(cluster: Cluster, verbosity: number): Promise
   }
 }
 
-/** The latest block number, read directly from geth on the organization's member. */
 export async function head(cluster: Cluster, organization: string): Promise<number> {
   const pod = `${organization}-member-0`;
   return Number(await callGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
 }
 
-/** Longest time between two consecutive blocks in a range, in seconds. */
+/** In seconds. */
 export async function longestGapBetween(
   cluster: Cluster,
   organization: string,
@@ -170,10 +165,7 @@ export async function longestGapBetween(
   return Math.max(...times.slice(1).map((time, index) => time - times[index]!));
 }
 
-/**
- * Requests a pod's eviction, as a drain does.
- * @returns false if its PodDisruptionBudget refuses
- */
+/** Requests an eviction, as a drain does. Returns false if the PodDisruptionBudget refuses. */
 export async function evict(cluster: Cluster, namespace: string, pod: string): Promise<boolean> {
   const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod, namespace } };
   try {

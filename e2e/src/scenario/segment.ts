@@ -6,10 +6,7 @@ import type { Prober } from './reach.ts';
 import { ALPHA, ALPHA_NAME, BRAVO, BRAVO_NAME, SEGMENT } from './tessera-nodes.ts';
 import { VAULT_NAMESPACE } from './vault.ts';
 
-/**
- * Makes the Consortium create a separate namespace for an organization's Tesseras, and waits for it. The setting cannot
- * be reverted, so it survives reapplying the example.
- */
+/** Gives an organization's Tesseras their own namespace. This is irreversible, and survives reapplying the example. */
 export async function declareSegment(cluster: Cluster, organization: string, namespace: string): Promise<void> {
   const consortium = {
     apiVersion: 'quorum-operator.io/v1alpha1',
@@ -25,7 +22,7 @@ export async function declareSegment(cluster: Cluster, organization: string, nam
   await cluster.kubectl(['wait', '--for=create', 'configmap/members-ca', '-n', namespace, '--timeout=60s']);
 }
 
-/** Probe targets for a Tessera in a separate namespace. Uses DNS names where possible, which also tests DNS. */
+/** Uses DNS names where possible, which also tests DNS. */
 export function segmentTargets(tesseraIp: string, vault: boolean): Record<string, string> {
   const service = (name: string, port: number) => `${name}.svc.cluster.local.:${port}`;
   return {
@@ -42,10 +39,7 @@ export function segmentTargets(tesseraIp: string, vault: boolean): Record<string
   };
 }
 
-/**
- * The probing pods and the targets that each may reach.
- * @param vault whether Tessera's key is in a vault. Otherwise its signer's gateways unseal it.
- */
+/** Without `vault`, the signer's gateways unseal Tessera's key. */
 export function segmentProbers(vault: boolean): Prober[] {
   const labelsFor = (organization: string, component: 'node' | 'tessera', instance: string) => {
     const program = component === 'node' ? 'goquorum' : 'tessera';

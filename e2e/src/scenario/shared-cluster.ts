@@ -10,15 +10,11 @@ function available(): Extract<SharedCluster, { available: true }> | undefined {
   return stage.available ? stage : undefined;
 }
 
-/** Whether a cluster is available. For `describe.skipIf(!hasCluster())`. */
 export function hasCluster(): boolean {
   return available() !== undefined;
 }
 
-/**
- * Whether slow scenarios run: in the nightly run, or when their file is named on the command line. Faster scenarios
- * cover the same components.
- */
+/** Slow scenarios run nightly, or when their file is named. Faster ones cover the same components. */
 export function runsSlowScenarios(): boolean {
   const { QUORUM_NIGHTLY, QUORUM_SCENARIOS_NAMED } = process.env;
   return hasCluster() && (QUORUM_NIGHTLY === '1' || QUORUM_SCENARIOS_NAMED === '1');
@@ -29,18 +25,17 @@ export function isLocal(): boolean {
   return available()?.local === true;
 }
 
-/** Whether the cluster runs real GoQuorum instead of the stand-in. */
+/** False with the stand-in. */
 export function hasGoQuorum(): boolean {
   const parts = available()?.parts;
   return parts !== undefined && !isStandIn(parts.quorum);
 }
 
-/** Whether the cluster runs the official Tessera instead of the stand-in. */
+/** False with the stand-in. */
 export function hasTessera(): boolean {
   return available()?.parts.tessera.kind === 'official';
 }
 
-/** The cluster and the images of this run. */
 export async function openSharedCluster(): Promise<{ cluster: Cluster; images: Images; parts: Parts }> {
   const stage = inject('stage');
   if (!stage.available) throw new Error(`no cluster: ${stage.why}`);

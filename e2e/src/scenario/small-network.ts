@@ -10,7 +10,6 @@ export interface SmallNetwork {
 
 export const namespaceOf = ({ name, organization }: SmallNetwork) => `${name}-${organization}`;
 
-/** A validator without a signer or Tessera. */
 export const validator = (network: SmallNetwork, node: string, spec: object = {}) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'QuorumNode',
@@ -43,7 +42,6 @@ export async function createNamespace(cluster: Cluster, network: SmallNetwork): 
   ]);
 }
 
-/** Stores a node key in the Secret from which the operator reads it. */
 export async function importNodeKey(
   cluster: Cluster,
   network: SmallNetwork,
@@ -75,7 +73,6 @@ export async function waitForNodesReady(
   throw new Error(`${stderr}\n${stdout}`);
 }
 
-/** Calls a node's geth directly. */
 export const callNode = <T>(
   cluster: Cluster,
   network: SmallNetwork,

@@ -18,7 +18,6 @@ export interface Caller {
   readonly organization: string;
 }
 
-/** Builds a Job that calls Tessera with the certificates in `files`. */
 export function handshakeJob(
   images: Images,
   { instance, component, organization }: Caller,
@@ -42,13 +41,11 @@ export function handshakeJob(
   };
 }
 
-/** Name of the Secret with a node's client certificate for Tessera. */
 export async function tesseraClientSecret(cluster: Cluster, node: string, namespace: string): Promise<string> {
   const path = '{.spec.volumes[?(@.name=="ptm-tls")].secret.secretName}';
   return (await cluster.kubectl(['get', 'pod', `${node}-0`, '-n', namespace, '-o', `jsonpath=${path}`])).stdout;
 }
 
-/** Reads a Secret and returns a function that decodes the value of a key. */
 export async function secretTexts(cluster: Cluster, name: string, namespace: string): Promise<(key: string) => string> {
   const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '-o', 'json']);
   const { data } = JSON.parse(stdout) as { data: Record<string, string> };
@@ -56,9 +53,7 @@ export async function secretTexts(cluster: Cluster, name: string, namespace: str
 }
 
 /**
- * Calls Tessera's Q2T `/upcheck` as one of its nodes twice per second while `action` runs, on a new connection each
- * time.
- * @returns the status code or error of each call, in order
+ * Calls Q2T `/upcheck` as a node twice per second, on a new connection each time. Returns each status code or error.
  */
 export async function upchecksDuring(
   cluster: Cluster,
@@ -92,10 +87,7 @@ export async function upchecksDuring(
   }
 }
 
-/**
- * Waits until the node's Service routes only to the node's pod again. A pod that imitates its labels is also an
- * endpoint.
- */
+/** Waits until the Service routes only to the node's pod. A pod that imitates its labels is also an endpoint. */
 async function onlyOwnPods(cluster: Cluster, node: string, namespace: string): Promise<void> {
   const slices = ['get', 'endpointslices', '-n', namespace, '-l', `kubernetes.io/service-name=${node}`, '-o'];
   const names = async () =>

@@ -6,10 +6,7 @@ const CONFIG = '/run/tessera-keys/config.json';
 /** Prints Tessera's mounted files, and the arguments and environments of all processes that it can read. */
 const SCRIPT = `cat ${CONFIG} && echo && cat /config/* /tls/* /run/tessera-keys/* /vault/*/* /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null; true`;
 
-/**
- * Reads everything available to Tessera inside its container, including the database password field. Declares an
- * emergency, which exec requires.
- */
+/** Reads everything available inside Tessera's container. Declares an emergency, which exec requires. */
 export async function readByTessera(
   cluster: Cluster,
   { name, namespace }: TesseraRef,

@@ -4,7 +4,6 @@ import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/n
 import { databaseSpec, passwordSpec } from './payload-database.ts';
 import type { Vault } from './vault.ts';
 
-/** Namespaces of the scenarios' two Tesseras. */
 export const ALPHA = organizationNamespace('alpha');
 export const BRAVO = organizationNamespace('bravo');
 /** Separate namespace for bravo's Tessera. */
@@ -12,7 +11,6 @@ export const SEGMENT = `${BRAVO}-tessera`;
 export const ALPHA_NAME = 'alpha-payloads';
 export const BRAVO_NAME = 'bravo-payloads';
 
-/** A TesseraNode with sealed keys, an external Postgres, a JDBC driver image and two pods. */
 export const alphaTesseraNode = (driver: string) => ({
   apiVersion: 'quorum-operator.io/v1alpha1',
   kind: 'TesseraNode',
@@ -28,7 +26,6 @@ export const alphaTesseraNode = (driver: string) => ({
   },
 });
 
-/** A TesseraNode with a key in Vault (sealed if there is no Vault), password authentication to Postgres and one pod. */
 export const bravoTesseraNode = (
   driver: string,
   vault: Vault | undefined,
@@ -83,7 +80,6 @@ export const thirdMember = () => {
   ];
 };
 
-/** Name and namespace of a TesseraNode. */
 export interface TesseraRef {
   readonly name: string;
   readonly namespace: string;
@@ -94,7 +90,7 @@ export async function statusOf(cluster: Cluster, { name, namespace }: TesseraRef
   return JSON.parse(stdout).status ?? {};
 }
 
-/** Formats a condition as one line, such as `False DatabaseUnreachable: …`. */
+/** For example, `False DatabaseUnreachable: …`. */
 export async function conditionOf(cluster: Cluster, tessera: TesseraRef, type: string): Promise<string> {
   const condition = (await statusOf(cluster, tessera)).conditions?.find((one) => one.type === type);
   return condition ? `${condition.status} ${condition.reason}: ${condition.message}` : 'not reported';

@@ -5,8 +5,7 @@ import { inside } from '@quorum-operator/tools/cluster/local/namespaces.ts';
 
 /**
  * Makes the single node of a local cluster ignore NetworkPolicies, like a CNI without its policy agent. No API object
- * changes.
- * @returns a function that restores enforcement
+ * changes. The returned function restores enforcement.
  */
 export async function stopEnforcingPolicies(cluster: Cluster): Promise<() => void> {
   const status = await localStatus(cluster.name);

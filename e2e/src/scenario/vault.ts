@@ -36,10 +36,8 @@ export type Vault = Awaited<ReturnType<typeof start>> & {
 };
 
 /**
- * Builds and starts Vault, and waits until it holds the key. Always runs with the official Tessera, because no other
- * test shows that it reads a key from Vault.
- * @param beside namespace that gets the Secrets with the credentials and the truststore
- * @returns undefined, after logging the reason, if Vault is unavailable
+ * Always runs with the official Tessera, because no other test shows that it reads a key from Vault. Namespace `beside`
+ * gets the Secrets with the credentials and the truststore. Returns undefined, and logs why, without Vault.
  */
 export async function startVault(
   cluster: Cluster,
@@ -146,10 +144,7 @@ async function start(cluster: Cluster, image: string, beside: string) {
   };
 }
 
-/**
- * Adds a NetworkPolicy that admits only the Tesseras of one namespace to Vault.
- * @returns a function that deletes the policy
- */
+/** Admits only the Tesseras of one namespace to Vault. The returned function deletes the NetworkPolicy. */
 export async function guardVault(cluster: Cluster, consumers: string): Promise<() => Promise<void>> {
   const metadata = { name: 'consumers', namespace: VAULT_NAMESPACE };
   const from = [

@@ -19,7 +19,6 @@ const POD = ['pod/door-relay', '-n', CLIENT_NAMESPACE];
 
 /** Runs `kubectl quorum export` as in docs/export.md: from a workstation with a kubeconfig and a user's token. */
 export class ExportClient {
-  /** Output directory of the export. */
   readonly folder: string;
   readonly #directory: string;
   readonly #cluster: Cluster;
@@ -43,18 +42,10 @@ export class ExportClient {
     return new ExportClient(cluster, directory, node, ['-n', namespace, '--token-file', tokenFile]);
   }
 
-  /**
-   * Runs `kubectl quorum export`.
-   * @throws Error with its output if it fails
-   */
   export(...more: readonly string[]): Promise<void> {
     return this.#quorum('export', this.folder, '--node', this.#node, ...this.organization, ...more);
   }
 
-  /**
-   * Runs `kubectl quorum export verify`.
-   * @throws Error with its output if it fails
-   */
   verify(): Promise<void> {
     return this.#quorum('export', 'verify', this.folder);
   }

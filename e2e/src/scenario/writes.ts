@@ -1,6 +1,5 @@
 import { type AuditEntry, readAuditLog, WRITE_VERBS } from '@quorum-operator/common/test/api-server/audit.ts';
 
-/** One user's write requests since `since`, from the API server's audit log. */
 export async function writesSince(auditLog: string, username: string, since: Date): Promise<AuditEntry[]> {
   const entries = await readAuditLog(auditLog);
   return entries.filter(

@@ -32,7 +32,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import.meta.url));
 const USERS = 64;
 const TRANSACTIONS = 5_000;
-/** Number of kills at random moments. */
 const KILLS = 12;
 /** A gateway starts in seconds, but takes longer when both start on a busy host. */
 const TIMEOUT_MS = 90_000;
@@ -55,7 +54,6 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
   let sidecars: [Sidecar, Sidecar];
   let users: TestUser[];
   let enrolling = 0;
-  /** The hash returned for each request. */
   const hashes: string[] = [];
   const processes = new Set<ChildProcess>();
   // Also kill the gateways if a test fails before its cleanup.
@@ -125,7 +123,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     return { name, port, ops, process: child, agent };
   }
 
-  /** Sends a transaction, retrying with the same idempotency key at the other gateway if one does not respond. */
+  /** Retries with the same idempotency key at the other gateway if one does not respond. */
   async function send(user: TestUser, key: string, first: number): Promise<{ hash: string; again: number }> {
     const fields = { from: token.record.keys[0]!.address, to: receiver, gas: '0x5208' };
     const started = performance.now();
@@ -222,7 +220,6 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     );
   }, 300_000);
 
-  /** Checks the database, the blocks and the audit log. */
   async function expectAllMinedOnce() {
     const { address, publicKey } = token.record.keys[0]!;
     expect(new Set(hashes).size).toBe(hashes.length);
@@ -266,7 +263,6 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     expect(hashes.filter((hash) => occurrences.get(hash) !== 1)).toEqual([]);
   }
 
-  /** Exports the audit log from the first gateway, including entries after the last checkpoint, and verifies it. */
   async function verified(publicKey: string) {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
     const send = { method: 'GET', path: '/audit?tail=true&limit=1000', client };

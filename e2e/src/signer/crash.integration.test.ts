@@ -77,7 +77,6 @@ describe.skipIf(postgresBinaries() === undefined)(
     });
 
     const marker = (index: number) => `0x${(0xa0_0000 + index).toString(16).padStart(64, '0')}`;
-    /** Every third request is private. */
     const isPrivate = (index: number) => index % 3 === 2;
     const request = (index: number): CrashRequest => ({
       key: `request-${index}`,
@@ -134,7 +133,6 @@ describe.skipIf(postgresBinaries() === undefined)(
     }
 
     test('mines every accepted public and private request exactly once', async () => {
-      /** Hashes returned to the user, by idempotency key. */
       const hashesByKey = new Map<string, Set<string>>();
       let crashes = 0;
       let died = 0;

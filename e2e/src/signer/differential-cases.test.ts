@@ -11,7 +11,7 @@ test('the differential test calls every method that the gateway offers', () => {
   expect(OFFERED_METHODS.filter((method) => !called.has(method))).toEqual([]);
 });
 
-test('every difference on the page has a request, except the two that apply to any error', () => {
+test('every documented difference has a request, except the two that apply to any error', () => {
   const shown = new Set<string | undefined>(cases.map(({ differs }) => differs?.id));
   expect(Object.keys(DIFFERENCES).filter((id) => !shown.has(id))).toEqual(['errorData', 'httpStatus']);
 });

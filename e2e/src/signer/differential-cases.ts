@@ -1,5 +1,3 @@
-/** The requests of the differential test. */
-
 import { CHAIN_ID, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { DifferenceId } from '@quorum-operator/tools/generate/method-differences.ts';
 import { Interface, id, toQuantity } from 'ethers';

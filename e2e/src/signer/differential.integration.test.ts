@@ -1,7 +1,4 @@
-/**
- * Sends the same requests to real GoQuorum and to a gateway in front of it. Only the differences in
- * docs/reference/methods.md may appear.
- */
+/** Sends the same requests to GoQuorum and its gateway. Only docs/reference/methods.md's differences may appear. */
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
@@ -234,7 +231,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     expect([...observed].sort()).toEqual(Object.keys(DIFFERENCES).sort());
   });
 
-  /** Sends one case to GoQuorum and to the gateway. Returns a description of any undocumented difference. */
+  /** Returns a description of any undocumented difference. */
   async function compare(
     one: Case,
     path: string,

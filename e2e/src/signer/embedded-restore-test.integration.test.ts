@@ -15,7 +15,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openStore } from '../../fixtures/tessera/store.ts';
 
-/** Path of H2's jar. The tests also need Java. */
+/** The tests also need Java. */
 const h2Jar = process.env.H2_JAR;
 const PASSWORD = 'a "password" \\ of H2';
 const ROWS = 3;
@@ -64,7 +64,6 @@ it("the Job opens an embedded database in its Tessera's image, with only the scr
   expect(job(untried as unknown as BackupObservation).initContainers).toHaveLength(1);
 });
 
-/** An H2 implementation that can run the Job's script and create a three-row database. */
 interface Engine {
   readonly name: string;
   readonly available: boolean;

@@ -139,9 +139,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       return reply?.body as { result?: string; error?: { data: { reason: string; retryable?: boolean } } } | undefined;
     }
 
-    /**
-     * Repeats the request with its idempotency key, alternating between the gateways, while the errors are retryable.
-     */
+    /** Repeats retryable failures with the same idempotency key, alternating between the gateways. */
     async function send(number: number, first: number): Promise<string> {
       const deadline = performance.now() + TIMEOUT_MS;
       for (let attempt = first; ; attempt += 1) {

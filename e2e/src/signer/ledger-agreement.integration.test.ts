@@ -1,7 +1,4 @@
-/**
- * Checks that `kubectl quorum query` on a real gateway, the SQL views and LogQL over the shipped lines agree on a known
- * load.
- */
+/** `kubectl quorum query`, the SQL views and LogQL over the shipped lines must agree on a known load. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -101,7 +98,6 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
       logged.set(question, logql(texts, example(question), { since, until: until_ }));
   }, 900_000);
 
-  /** Sends the known load, then stops a member. */
   async function load(node: Network['nodes'][0]): Promise<void> {
     await sendKnownLoad(network, { alice, bob, carol });
     const countEvents = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;

@@ -1,7 +1,3 @@
-/**
- * Tests private transactions at three gateways of one organization: a validator's, a member's with Tessera, and a
- * signer's without a node.
- */
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';

@@ -75,7 +75,6 @@ export class PrivateOrganization {
   readonly hsm = new MemoryHsm(4_321);
   readonly store = new EmbeddedStore('memory://', log);
   readonly ports = { validator: 0, member: 0, second: 0, deployment: 0 };
-  /** Lines that the ledger observer has logged. */
   readonly ledgerLines: string[] = [];
   pki!: TestPki;
   issuer!: Awaited<ReturnType<typeof makeIssuer>>;
@@ -83,7 +82,7 @@ export class PrivateOrganization {
   #network!: Network;
   readonly #gateways = new Map<GatewayName, RunningGateway>();
 
-  /** @param binary path of real GoQuorum. If undefined, the stand-in runs. */
+  /** Without `binary`, the path of real GoQuorum, the stand-in runs. */
   static async start(binary: string | undefined): Promise<PrivateOrganization> {
     const made = new PrivateOrganization();
     made.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
@@ -120,9 +119,7 @@ export class PrivateOrganization {
     return this.tesseras[NODES.indexOf(name as NodeName) - 1];
   }
 
-  /**
-   * Starts a gateway. Only the validator's observes the ledger, to test an observer whose node has no private state.
-   */
+  /** Only the validator's gateway observes the ledger, to test an observer whose node has no private state. */
   async startGateway(name: GatewayName, settings: object = {}): Promise<void> {
     const ports = name === 'deployment' ? undefined : this.#network.ports(NODES.indexOf(name));
     const tessera = this.#tesseraOf(name);

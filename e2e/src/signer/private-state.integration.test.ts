@@ -1,7 +1,4 @@
-/**
- * Tests that every gateway of an organization shows the same private state. Runs on the GoQuorum stand-in, and on
- * GoQuorum with GOQUORUM_BIN.
- */
+/** Every gateway of an organization must show the same private state. */
 import { once } from 'node:events';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';

@@ -1,7 +1,4 @@
-/**
- * Tests requests in the forms that Ethereum tools send. Runs on the GoQuorum stand-in, and on GoQuorum with
- * GOQUORUM_BIN.
- */
+/** Tests requests in the forms that Ethereum tools send. */
 import { once } from 'node:events';
 import { evmVersionOf } from '@quorum-operator/signer-sidecar/adapters/geth/evm-version.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
@@ -66,7 +63,6 @@ for (const [name, program] of [
       return String(answer);
     }
 
-    /** The responses to one call sent singly, in a batch and over a WebSocket. */
     async function everyWay(gateway: GatewayName, method: string, ...params: unknown[]): Promise<Reply['body'][]> {
       const call = rpc(method, params);
       return [

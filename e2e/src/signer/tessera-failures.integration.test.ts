@@ -1,7 +1,4 @@
-/**
- * Tests that no request makes geth exit while Tessera fails. Only real GoQuorum exits on such a read, so the stand-in
- * tests only the gateway's responses.
- */
+/** Only real GoQuorum exits when a read from Tessera fails, so the stand-in tests only the gateway's responses. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';

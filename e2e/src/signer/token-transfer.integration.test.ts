@@ -1,7 +1,3 @@
-/**
- * End-to-end test of the signer with real components: a key in SoftHSM, nonces and audit entries in Postgres, and a
- * mined ERC-20 transfer.
- */
 import { readFileSync, rmSync } from 'node:fs';
 import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';

@@ -47,7 +47,6 @@ export class GeneratedTessera {
   /** The container's start script, changed to exec its arguments. */
   #script = '';
   #child: ChildProcess | undefined;
-  /** The process's standard output and error. */
   output = '';
 
   private constructor(organization: string, command: readonly string[]) {
@@ -71,10 +70,7 @@ export class GeneratedTessera {
     this.#write(`keys/${KEY}.pub`, this.publicKey);
   }
 
-  /**
-   * Prepares one Tessera per organization, configured as peers.
-   * @param command the program, to which `-configfile FILE` is appended
-   */
+  /** The Tesseras are each other's peers. `-configfile FILE` is appended to `command`. */
   static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedTessera[]> {
     const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command));
     for (const tessera of tesseras) await tessera.#createCertificates();
@@ -189,7 +185,6 @@ export class GeneratedTessera {
     this.#takeContainer(this.#write('keys/master-secret', masterSecret));
   }
 
-  /** Replaces the pod's paths and host names with local ones. */
   #localize(text: string, all: readonly GeneratedTessera[]): string {
     const paths = {
       [tesseraPaths.config]: 'config',

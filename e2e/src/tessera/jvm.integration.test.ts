@@ -25,10 +25,7 @@ function generatedScript(): string {
   return script.replace('exec /tessera/bin/tessera', 'exec java');
 }
 
-/**
- * JAVA_OPTS from the golden manifests, which must all agree. Omits the logging setting, which names a file in Tessera's
- * image.
- */
+/** All golden manifests must agree. Omits the logging setting, which names a file in Tessera's image. */
 function generatedOptions(): string[] {
   const found = readdirSync(GOLDEN).flatMap((name) => golden(name).match(/(?<=value: )-XX:.*/g) ?? []);
   const options = found.map((value) => value.replace(/ -Dlogback\.\S+/, ''));

@@ -1,7 +1,4 @@
-/**
- * Runs two Tesseras with the operator's generated configuration: the stand-in, and real Tessera if TESSERA_BIN names
- * its start script.
- */
+/** TESSERA_BIN names real Tessera's start script. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
