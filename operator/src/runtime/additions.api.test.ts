@@ -122,7 +122,6 @@ const edits: [string, string, object[]][] = [
 ];
 
 const applierOf = (client: KubeClient) => new Applier(client, { fieldManager: OWN, removeAdditions: true });
-/** Applies the informer cache's transform. */
 const cached = keepForeignFields(OWN);
 const declared = ({ spec, data }: UntypedObject) => JSON.parse(JSON.stringify({ spec, data }));
 

@@ -9,17 +9,13 @@ import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/comm
  * and from fields that controllers own.
  */
 
-/** One entry of `metadata.managedFields`. */
 interface ManagedFieldsEntry {
   readonly manager?: string;
   readonly subresource?: string;
   readonly fieldsV1?: Fields;
 }
 
-/**
- * FieldsV1 tree. Keys are `f:name` for a field, `k:{…}` for a list item, `v:…` for a set member and `.` for the node
- * itself.
- */
+/** FieldsV1 tree. Keys: `f:name` for a field, `k:{…}` a list item, `v:…` a set member, `.` the node itself. */
 interface Fields {
   readonly [path: string]: Fields;
 }
@@ -31,10 +27,7 @@ interface Fields {
 const CONTROLLERS =
   /^(kube-(controller-manager|apiserver|scheduler)|kubelet|csi-.+|.+-provisioner|(.+-)?cloud-controller-manager|openshift-controller-manager|openshift\.io\/.+)$/;
 
-/**
- * Additions to these fields are kept: any client may add labels, annotations and finalizers, and status is not
- * declared.
- */
+/** Additions here are kept: any client may add labels, annotations and finalizers, and status is not declared. */
 const NOT_DECLARED = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 
 function managersOf(object: KubeObject): readonly ManagedFieldsEntry[] {
@@ -136,9 +129,7 @@ function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/**
- * Delay between removals from one object. Repeated additions come from another controller, and fighting it is futile.
- */
+/** First delay between removals from one object. Repeated additions come from a controller, which would fight back. */
 const FIRST_WAIT_MS = 2_000;
 const LONGEST_WAIT_MS = 3_600_000;
 
@@ -146,7 +137,6 @@ function isConflict(error: unknown): boolean {
   return error instanceof KubeApiError && error.isConflict;
 }
 
-/** Attempts per removal. Each retry uses the current object. */
 const ATTEMPTS = 5;
 
 /** Rate-limits removals per object. The delay doubles each time, and resets an hour after it has elapsed. */
@@ -169,7 +159,6 @@ export class RemovalBackoff {
   }
 }
 
-/** Removes additions from live objects. */
 export class Additions {
   readonly #client: Pick<KubeClient, 'patch'>;
   readonly #fieldManager: string;
@@ -210,10 +199,7 @@ export class Additions {
     }
   }
 
-  /**
-   * Ignores errors that mean the addition cannot be removed: the object is gone, the field is immutable, or admission
-   * denies it.
-   */
+  /** Ignores errors that rule out the removal: the object is gone, the field is immutable, or admission denies it. */
   #giveUp(error: unknown): undefined {
     const stays =
       error instanceof KubeApiError &&

@@ -35,7 +35,6 @@ class Server {
     return this.live;
   }
 
-  /** Simulates a manual edit. */
   edit(change: object): UntypedObject {
     return this.#store('edit', { ...this.live!, ...change });
   }

@@ -82,7 +82,6 @@ export class Applier {
     return this.#withoutAdditions(type, object, key, wanted, written !== version && written !== last?.version);
   }
 
-  /** Removes additions if that is enabled, and returns the resulting object. */
   async #withoutAdditions<T extends KubeObject>(
     type: ResourceType,
     object: T,
@@ -180,7 +179,6 @@ export class Applier {
     return true;
   }
 
-  /** Returns the hash of the last created or applied manifest. */
   #appliedHash(object: KubeObject): string | undefined {
     const text = object.metadata.annotations?.[this.#hashAnnotation];
     return text?.endsWith(CREATED) === true ? text.slice(0, -CREATED.length) : text;

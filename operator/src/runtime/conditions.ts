@@ -6,7 +6,6 @@ export interface NewCondition {
   /** CamelCase. */
   reason: string;
   message: string;
-  /** Generation of the resource that the condition describes. */
   observedGeneration: number;
 }
 
@@ -22,7 +21,6 @@ export type Verdict =
   /** The spec suspends reconciliation, so the resource's health is not checked. */
   | { kind: 'suspended'; reason: string; message: string };
 
-/** The status fields that report a resource's health. */
 export interface Readiness {
   conditions: Condition[];
   observedGeneration: number;
@@ -35,10 +33,7 @@ const STALLED = 'Stalled';
 /** Maximum message length of metav1.Condition. */
 const MAX_MESSAGE = 32_768;
 
-/**
- * Returns a copy of the list with the condition replaced or appended. lastTransitionTime changes only with the status.
- * @param now truncated to whole seconds, like metav1.Time
- */
+/** lastTransitionTime changes only with the status, and is truncated to whole seconds, like metav1.Time. */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
   condition: NewCondition,

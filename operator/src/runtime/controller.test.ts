@@ -219,10 +219,10 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => times.length === 2, 'the second look');
+    await eventually(() => times.length === 2, 'the second reconcile');
     expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(99);
     primary.put(thing('a'));
-    await eventually(() => times.length === 3, 'the look after the change, not an hour later');
+    await eventually(() => times.length === 3, 'the reconcile after the change');
     expect(await metric('controller_runtime_reconcile_total')).toMatchObject({ requeue_after: 3, error: 0 });
   });
 
@@ -243,12 +243,12 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     for (const name of names) primary.put(thing(name));
-    await eventually(() => seen.length > names.length, 'the second look at the first of them');
+    await eventually(() => seen.length > names.length, 'the first requeue');
     // Wait until the other requeues are due.
     await new Promise((resolve) => setTimeout(resolve, 100));
     primary.put(thing('changed'));
     release();
-    await eventually(() => seen.length > 2 * names.length, 'all of them');
+    await eventually(() => seen.length > 2 * names.length, 'all reconciles');
     expect(seen.slice(names.length)).toEqual(['idle-0', 'changed', 'idle-1', 'idle-2', 'idle-3']);
   });
 
@@ -264,7 +264,7 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     for (let index = 0; index < 100; index += 1) primary.put(thing(`idle-${index}`));
-    await eventually(() => reconciles === 100, 'all of them');
+    await eventually(() => reconciles === 100, 'all reconciles');
     expect(before).toBeLessThan(5);
   });
 
@@ -336,7 +336,7 @@ describe('Controller', () => {
     expect(text).toContain('workqueue_depth{name="thing",controller="thing",priority="0"} 2');
     expect(text).toContain('workqueue_depth{name="thing",controller="thing",priority="-100"} 0');
     release();
-    await eventually(() => done === 6, 'all keys, and the one that changed meanwhile again');
+    await eventually(() => done === 6, 'all keys are reconciled, and the changed key twice');
     expect(most).toBe(3);
   });
 
@@ -371,7 +371,7 @@ describe('Controller', () => {
     const running = controller.run(stop.signal);
     primary.put(thing('a'));
     primary.put(thing('b'));
-    await eventually(() => seen.length === 1, 'the first');
+    await eventually(() => seen.length === 1, 'the first reconcile');
     stop.abort();
     await running;
     expect(ended).toBe(true);

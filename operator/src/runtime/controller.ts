@@ -88,15 +88,11 @@ export class Controller {
     this.#initialiseMetrics();
   }
 
-  /** Requests a reconcile of the key, immediately or after a delay. */
   enqueue(key: Key, afterSeconds = 0): void {
     this.#add(key, 0, afterSeconds);
   }
 
-  /**
-   * Waits for the caches to sync, then reconciles until the signal aborts. Resolves when running reconciles have
-   * finished.
-   */
+  /** Starts once the caches have synced. Resolves after the signal aborts and running reconciles have finished. */
   async run(signal: AbortSignal): Promise<void> {
     const { primary, watches = [], concurrency = 1, debounceMs = 0, graceMs = 30_000 } = this.#options;
     const unregister = [
@@ -277,9 +273,7 @@ export class Controller {
   }
 }
 
-/**
- * Returns a `Watch.keys` function that maps an object to its controlling owner of the given kind and optional group.
- */
+/** Returns a `Watch.keys` function that maps an object to its controlling owner of this kind. */
 export function ownerKeys(kind: string, group?: string): (object: KubeObject) => Key[] {
   return (object) => {
     const { namespace, ownerReferences = [] } = object.metadata;

@@ -1,4 +1,3 @@
-/** Priority and due time of a queued key. */
 export interface Pending {
   priority: number;
   /** Due time, in ms of the queue's clock. */

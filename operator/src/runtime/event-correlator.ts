@@ -10,7 +10,7 @@ const COMBINED = '(combined from similar events): ';
 
 export interface Recorded {
   message: string;
-  /** Number of occurrences, including this one. */
+  /** Includes this occurrence. */
   count: number;
   at: Date;
   /** The Event's name is set after it is created, so that repetitions can patch it. */
@@ -89,7 +89,6 @@ export class EventCorrelator {
   }
 }
 
-/** Map that evicts the least recently used entry. */
 class Lru<V> {
   readonly #entries = new Map<string, V>();
   readonly #size: number;

@@ -12,7 +12,7 @@ export interface EventNote {
   reason: string;
   /** Truncated to 1 kB. */
   message: string;
-  /** Action that the controller took. Defaults to `Reconcile`. */
+  /** Defaults to `Reconcile`. */
   action?: string;
 }
 
@@ -62,7 +62,6 @@ export class EventRecorder {
       });
   }
 
-  /** Waits until all recorded events are sent. */
   flush(): Promise<void> {
     return this.#sending;
   }

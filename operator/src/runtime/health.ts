@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Registry } from 'prom-client';
 
-/** A named check. `check` returns a description of the problem, or undefined if healthy. */
+/** `check` returns a description of the problem, or undefined if healthy. */
 export interface HealthCheck {
   name: string;
   check(): string | undefined;

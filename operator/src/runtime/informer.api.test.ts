@@ -10,7 +10,6 @@ import { type ChangeEvent, Informer, type InformerOptions } from './informer.ts'
 
 const FAST = { backoffMs: 20, maxBackoffMs: 200, idleMs: 60_000 };
 
-/** Creates an informer behind a fault-injecting proxy, and a client that bypasses the proxy. */
 async function setup(options: InformerOptions<ConfigMap> = {}) {
   const direct = testClient(apiServer().kubeconfig);
   const namespace = await testNamespace(direct);
@@ -80,7 +79,7 @@ describe('Informer', () => {
     await put('a', 'while away');
     await put('b');
     proxy.fault = () => undefined;
-    await eventually(() => value('a') === 'while away' && value('b'), 'what happened meanwhile');
+    await eventually(() => value('a') === 'while away' && value('b'), 'the changes made during the outage');
     expect(await relists()).toEqual({ first: 1 });
   });
 

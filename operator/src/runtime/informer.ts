@@ -18,7 +18,6 @@ import { type Indexer, Store, type StoreReader } from './store.ts';
 export interface ChangeEvent<T extends KubeObject = KubeObject> {
   type: 'added' | 'updated' | 'deleted';
   object: T;
-  /** Previous state, for an update. */
   old?: T;
   /** Whether the event comes from the initial list, which makes it low priority. */
   initial: boolean;
@@ -26,7 +25,6 @@ export interface ChangeEvent<T extends KubeObject = KubeObject> {
 
 export type ChangeHandler<T extends KubeObject = KubeObject> = (event: ChangeEvent<T>) => void;
 
-/** Read-only interface of an informer. */
 export interface InformerView<T extends KubeObject = KubeObject> extends StoreReader<T> {
   readonly type: ResourceType;
   readonly metrics: KubeMetrics;
@@ -36,7 +34,7 @@ export interface InformerView<T extends KubeObject = KubeObject> extends StoreRe
   readonly hasSynced: boolean;
   /** Registers a handler and replays cached objects to it as `added`. Returns a function that unregisters it. */
   onChange(handler: ChangeHandler<T>): () => void;
-  /** Adds an index and fills it from the store. Does nothing if the name is already registered. */
+  /** Does nothing if the name is already registered. */
   addIndexer(name: string, indexer: Indexer<T>): void;
 }
 
@@ -47,7 +45,6 @@ export interface InformerOptions<T extends KubeObject = KubeObject> extends Refl
   log?: Logger;
 }
 
-/** Keeps a Store in sync with the API server and notifies handlers of changes. */
 export class Informer<T extends KubeObject = KubeObject> implements InformerView<T> {
   readonly type: ResourceType;
   readonly metrics: KubeMetrics;
@@ -95,7 +92,6 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     return this.#reflector.run(signal);
   }
 
-  /** Skips the current backoff and retries now. */
   kick(): void {
     this.#reflector.kick();
   }
@@ -182,8 +178,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
       return;
     }
     this.#count(-1);
-    // The event has a later state than the store. If the UIDs differ, though, only the stored object is the deleted
-    // one.
+    // The event has a later state than the store, but with a different UID it is not the deleted object.
     const last = known.metadata.uid === object.metadata.uid ? this.#transform(object) : known;
     this.#notify({ type: 'deleted', object: last, initial: false });
   }
@@ -216,8 +211,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
 
   #failed(error: unknown, retryMs: number): void {
     this.#lastError = error;
-    // Forbidden is expected before the first sync, while a new RoleBinding propagates. A lasting failure is reported
-    // separately.
+    // Forbidden is expected until a new RoleBinding propagates. A lasting failure is reported separately.
     const expected = error instanceof KubeApiError && error.isForbidden && !this.#hasSynced;
     this.#log?.[expected ? 'debug' : 'warn'](
       { err: error, resource: typeName(this.type), retryMs: Math.round(retryMs) },
@@ -238,7 +232,6 @@ export function withoutManagedFields<T extends KubeObject>(object: T): T {
 
 const sharedStrings = new SharedStrings();
 
-/** Deduplicates the long strings in `data` across cached objects. */
 function withSharedTexts<T extends KubeObject>(object: T): T {
   const data = 'data' in object ? object.data : undefined;
   const shared = typeof data === 'object' && data !== null ? sharedStrings.shareValues(data) : data;

@@ -35,7 +35,6 @@ async function setup() {
   return { direct, namespace, elector, lease };
 }
 
-/** Creates a client behind a fault-injecting proxy. */
 async function breakable() {
   const proxy = await FaultProxy.start(apiServer().kubeconfig);
   const client = new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) });
@@ -120,7 +119,7 @@ it('steps down immediately when another process takes the lease', async () => {
   await a.acquire();
   const key = { namespace, name: 'operator' };
   await direct.patch(LEASES, key, { spec: { holderIdentity: 'thief', leaseDurationSeconds: 60 } });
-  await eventually(() => a.lost.length > 0, 'stepping down, a minute before the lease ends');
+  await eventually(() => a.lost.length > 0, 'the leader steps down before the lease expires');
   expect(a.elector.isLeader).toBe(false);
 });
 
@@ -129,7 +128,7 @@ it('recreates a deleted lease and stays leader', async () => {
   const a = elector('a', undefined, PATIENT);
   await a.acquire();
   await direct.delete(LEASES, { namespace, name: 'operator' });
-  await eventually(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease made anew');
+  await eventually(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease is recreated');
   expect(a.lost).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { expect, it } from 'vitest';
 import { LeaderElector } from './lease.ts';
 
-/** Stand-in for an overloaded API server that creates the lease and never answers a renewal. */
+/** Stand-in for an overloaded API server that creates the lease and never responds to a renewal. */
 function overloaded(): KubeClient {
   const later = (_type: object, _key: object, _patch: object, { signal }: RequestOptions) =>
     new Promise<KubeObject>((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)));

@@ -20,8 +20,7 @@ export interface LeaseOptions {
   /** Delay between attempts. Defaults to 2 s. */
   retryMs?: number;
   /**
-   * Called when the lease is lost. The process must stop acting immediately, preferably by exiting. Not called after
-   * `release`.
+   * Called when the lease is lost, but not after `release`. The process must stop acting at once, ideally by exiting.
    */
   onLost(): void;
   log?: Logger;
@@ -144,7 +143,6 @@ export class LeaderElector {
     }
   }
 
-  /** Makes one attempt to take or renew the lease. */
   async #attempt(): Promise<boolean> {
     const started = performance.now();
     this.#until = this.#leading
@@ -173,9 +171,7 @@ export class LeaderElector {
     }
   }
 
-  /**
-   * Renews from the last observed lease, which saves a read. Returns false if another process changed or deleted it.
-   */
+  /** Skips the read by using the last observed lease. Returns false if another process changed or deleted it. */
   async #renewFast(lease: Lease): Promise<boolean> {
     try {
       await this.#write(lease, { ...specOf(lease), renewTime: this.#time() });

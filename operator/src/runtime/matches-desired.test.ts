@@ -14,7 +14,7 @@ const object = (kind: string, body: Record<string, unknown>): KubeObject => ({
 const check = (desired: Record<string, unknown>, live: Record<string, unknown>, kind = 'Thing') =>
   matchesDesired(object(kind, desired), object(kind, live));
 
-describe('holds', () => {
+describe('matchesDesired', () => {
   it.each<[string, Record<string, unknown>, Record<string, unknown>, string?]>([
     ['server defaults', { spec: { a: 1 } }, { spec: { a: 1, b: 2 }, status: {} }],
     ['null and undefined', { spec: { a: null, b: undefined } }, { spec: {} }],

@@ -1,10 +1,7 @@
 /** Maximum number of remembered writes. An evicted entry only costs a redundant request. */
 const MAX_REMEMBERED = 10_000;
 
-/**
- * Longer than any cache lag. Entries must expire because, after an etcd restore, live versions are lower than those of
- * the lost writes.
- */
+/** Longer than any cache lag. Entries must expire because an etcd restore lowers the live resource versions. */
 const REMEMBERED_MS = 300_000;
 
 /**

@@ -29,7 +29,6 @@ function manifest({ kind }: ResourceType, name: string, spec: object): UntypedOb
   return { ...testMember('demo', kind, name, { ...SPECS[kind], ...spec }), metadata: { name, namespace } };
 }
 
-/** Returns the API server's error message, or `accepted`. */
 const outcome = (write: Promise<unknown>): Promise<string> =>
   write.then(
     () => 'accepted',
@@ -49,7 +48,7 @@ afterAll(async () => {
   await client.close();
 });
 
-describe.each([QUORUMNODES, TESSERANODES, QUORUMBACKUPS])('resources of a $kind', (type) => {
+describe.each([QUORUMNODES, TESSERANODES, QUORUMBACKUPS])('spec.resources of a $kind', (type) => {
   it.each([
     [INVERTED, /requests\.memory.*limits\.memory/],
     [{ limits: { memory: '2G' }, requests: { memory: 2 ** 31 } }, /requests\.memory.*limits\.memory/],
@@ -61,7 +60,7 @@ describe.each([QUORUMNODES, TESSERANODES, QUORUMBACKUPS])('resources of a $kind'
     [{ requests: { cpu: 0.5 } }, '500m'],
     [{ requests: { cpu: -1 } }, 'greater than or equal to 0'],
     [{ requests: { cpu: 'two' } }, 'should match'],
-  ])('%j: %s', async (resources, expected) => {
+  ])('%j is validated with result %s', async (resources, expected) => {
     expect(await dryRun(type, { resources })).toMatch(expected);
     const { spec } = kindDefinitions.find(({ resource }) => resource.kind === type.kind)!;
     expect(spec.safeParse(manifest(type, 'any', { resources }).spec).success).toBe(expected === 'accepted');

@@ -1,6 +1,6 @@
 import { type Delayed, DelayHeap, type Pending } from './delay-heap.ts';
 
-/** Injectable clock, in milliseconds. */
+/** Times are in milliseconds. */
 export interface Clock {
   now(): number;
   /** Schedules a callback. Returns a function that cancels it. */
@@ -19,16 +19,12 @@ export const systemClock: Clock = {
 /** Priority of the initial list and of resyncs, so that they do not delay current changes. */
 export const LOW_PRIORITY = -100;
 
-/**
- * Priority of timed requeues: below changes, but above the initial list, because a user may be waiting for the next
- * step.
- */
+/** Timed requeues rank below changes, but above the initial list, because a user may await the next step. */
 export const REVISIT_PRIORITY = -10;
 
 export interface AddOptions {
   /** Higher priorities are served first, and equal ones in FIFO order. Defaults to 0. */
   priority?: number;
-  /** Delay before the key becomes due. */
   afterMs?: number;
 }
 
@@ -82,7 +78,6 @@ export class WorkQueue {
     this.#backoff = options.backoff ?? { baseMs: 5, maxMs: 1_000_000 };
   }
 
-  /** Counts the keys that are due and not taken, by priority. */
   depths(): Map<number, number> {
     const depths = new Map(this.#levels.map(({ priority }) => [priority, 0]));
     for (const { priority } of this.#due.values()) {
@@ -134,7 +129,6 @@ export class WorkQueue {
     this.#failures.delete(key);
   }
 
-  /** Returns the number of `addRateLimited` calls since the last `forget`. */
   retries(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
@@ -168,7 +162,6 @@ export class WorkQueue {
     }
   }
 
-  /** Queues a key, or marks it dirty if it is being processed. */
   #enqueue(key: string, priority: number, at: number): void {
     if (this.#raise(key, priority)) {
       return;

@@ -45,13 +45,10 @@ export interface ReflectorSink<T extends KubeObject> {
   /** Replaces the whole state. Objects that are not in the list were deleted. */
   replace(objects: T[]): void;
   change(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void;
-  /** Reports a failed list or watch, which is retried after `retryMs`. */
   failed(error: unknown, retryMs: number): void;
 }
 
-/**
- * Lists once, then watches from the last resource version. Relists only if the API server no longer has that version.
- */
+/** Lists once, then watches from the last resource version. Relists only if the API server has lost that version. */
 export class Reflector<T extends KubeObject = KubeObject> {
   readonly #client: KubeClient;
   readonly #type: ResourceType<T>;

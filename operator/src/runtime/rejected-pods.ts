@@ -20,7 +20,6 @@ export interface ShortWorkload {
 /** FailedCreate also reports timeouts and pods that already exist. */
 const REJECTED = /forbidden|denied|is invalid|failed calling webhook/i;
 
-/** Returns the owner's StatefulSets, Jobs and Deployments that lack a pod, according to the caches. */
 export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): ShortWorkload[] {
   const { namespace, uid } = owner.metadata;
   if (namespace === undefined) return [];
@@ -42,10 +41,7 @@ export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): Short
   ];
 }
 
-/**
- * Returns the reason why a workload's pod was rejected. A Deployment reports it in a condition. A StatefulSet or Job
- * reports it only in events, so the latest creation event is used.
- */
+/** A Deployment reports a rejected pod in a condition. A StatefulSet or Job reports it only in events. */
 export async function rejectedPod(client: KubeClient, { type, object }: ShortWorkload): Promise<Rejection | undefined> {
   const failure = type === DEPLOYMENTS ? trueCondition(object, 'ReplicaFailure') : await lastCreation(client, object);
   const { reason, message = '' } = failure ?? {};

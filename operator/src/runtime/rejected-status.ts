@@ -11,9 +11,7 @@ export const APPLIED = 'Applied';
  */
 const HOLD_MS = 15_000;
 
-/**
- * Sets or removes the condition `type` for a rejection. Its lastTransitionTime is the time of the last message change.
- */
+/** The condition's lastTransitionTime is the time of the last message change. */
 export function withRejection(
   conditions: readonly Condition[] | undefined,
   type: string,
@@ -32,10 +30,7 @@ export function withRejection(
   return setCondition(others, { type, status: 'False', reason, message, observedGeneration: generation }, now);
 }
 
-/**
- * Whether Ready keeps this verdict's reason despite a rejection. A progressing verdict only waits for the rejected
- * object.
- */
+/** Whether Ready keeps this verdict's reason. A progressing verdict only waits for the rejected object. */
 export function outranksRejection({ kind }: Verdict): boolean {
   return kind !== 'ready' && kind !== 'progressing';
 }

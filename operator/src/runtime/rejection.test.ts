@@ -25,7 +25,7 @@ it.each([
   [error(500, 'etcdserver: leader changed'), false],
   [error(401, 'Unauthorized'), false],
   [new KubeConnectionError(request, 'reset'), false],
-])('%s is a rejection: %s', (thrown, isRejection) => {
+])('classifies %s (rejection: %s)', (thrown, isRejection) => {
   expect(rejectionOf(thrown) !== undefined).toBe(isRejection);
 });
 

@@ -9,9 +9,7 @@ export interface Rejection {
   readonly message: string;
 }
 
-/** Condition reasons shared by all kinds. */
 export const rejectionReasons = {
-  /** The API server rejected a write of the operator. */
   WriteRejected: 'WriteRejected',
   /** A workload was accepted, but its pod or PVC was rejected. */
   PodRejected: 'PodRejected',
@@ -43,7 +41,6 @@ export function rejectionOf(error: unknown): Rejection | undefined {
   };
 }
 
-/** Collapses an API server message to one line of bounded length. */
 export function quote(message: string): string {
   const line = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : `${line}.`;

@@ -76,10 +76,7 @@ export class Rejections {
     }
   }
 
-  /**
-   * Records a rejection that no other step depends on.
-   * @param leavesReady reports it only in condition Applied, without changing Ready
-   */
+  /** Records a rejection that no step depends on. With `leavesReady`, it appears only in condition Applied. */
   add(rejection: Rejection, leavesReady = false): void {
     this.#found.push({ ...rejection, leavesReady });
   }

@@ -9,12 +9,10 @@ export class SharedStrings {
   readonly #texts = new Map<string, string>();
   readonly #limit: number;
 
-  /** @param limit maximum number of interned strings */
   constructor(limit = 256) {
     this.#limit = limit;
   }
 
-  /** Returns the interned copy of a long string, and a short string unchanged. */
   share(text: string): string {
     if (text.length < MIN_SHARED_LENGTH) {
       return text;
@@ -28,7 +26,6 @@ export class SharedStrings {
     return known;
   }
 
-  /** Interns the string values of a map. Other values are unchanged. */
   shareValues<T extends object>(values: T): T {
     const entries = Object.entries(values);
     return entries.some(([, value]) => typeof value === 'string' && value.length >= MIN_SHARED_LENGTH)

@@ -101,10 +101,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
   return sortedJson(a) === sortedJson(b);
 }
 
-/**
- * Returns a comparator that ignores the named fields at any depth, for values that change constantly: `ignoring('time',
- * 'lastBlock')`.
- */
+/** Returns a comparator that ignores the named fields at any depth, such as timestamps. */
 export function ignoring(...fields: string[]): (live: unknown, next: unknown) => boolean {
   const names = new Set(fields);
   const strip = (value: unknown): unknown =>

@@ -6,7 +6,6 @@ export type Indexer<T extends KubeObject = KubeObject> = (object: T) => readonly
 /** Read-only interface of a cache. Objects are shared and must not be mutated. */
 export interface StoreReader<T extends KubeObject = KubeObject> {
   get(key: Key): T | undefined;
-  /** Lists all objects, or those in one namespace. */
   list(namespace?: string): T[];
   /** @throws Error when there is no index of that name. */
   byIndex(name: string, value: string): T[];
@@ -17,10 +16,8 @@ interface Index<T extends KubeObject> {
   readonly keys: Map<string, Set<string>>;
 }
 
-/** Name of the built-in namespace index. */
 const NAMESPACE_INDEX = ' namespace';
 
-/** A cache of objects by key with secondary indexes. */
 export class Store<T extends KubeObject = KubeObject> implements StoreReader<T> {
   readonly #objects = new Map<string, T>();
   readonly #indexes = new Map<string, Index<T>>();
@@ -52,7 +49,7 @@ export class Store<T extends KubeObject = KubeObject> implements StoreReader<T> 
     return Array.from(index.keys.get(value) ?? [], (key) => this.#objects.get(key)!);
   }
 
-  /** Adds an index and fills it. Does nothing if the name is already registered. */
+  /** Does nothing if the name is already registered. */
   addIndexer(name: string, values: Indexer<T>): void {
     if (this.#indexes.has(name)) {
       return;

@@ -67,10 +67,7 @@ const isServed = (client: KubeClient) =>
     () => false,
   );
 
-/**
- * Installs the CRD, and returns a function that removes it.
- * @param until waits for a condition
- */
+/** Returns a function that removes the CRD again. */
 export async function installSnapshots(
   client: KubeClient,
   until: (condition: () => Promise<unknown>, what: string) => Promise<unknown>,
@@ -79,11 +76,10 @@ export async function installSnapshots(
   await until(() => isServed(client), 'VolumeSnapshots are served');
   return async () => {
     await client.delete(CUSTOMRESOURCEDEFINITIONS, { name: NAME });
-    await until(async () => !(await isServed(client)), 'VolumeSnapshots are served no more');
+    await until(async () => !(await isServed(client)), 'VolumeSnapshots are no longer served');
   };
 }
 
-/** Sets a snapshot's status, as the snapshot controller would. */
 export async function setSnapshot(
   client: KubeClient,
   { metadata }: KubeObject,

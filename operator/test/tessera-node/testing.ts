@@ -28,7 +28,6 @@ export const segmented = demoConsortium({
   ),
 });
 
-/** Returns a TesseraNode in alpha's dedicated namespace. */
 export function inSegment(spec: Record<string, unknown> = {}): TesseraNode {
   const tessera = tesseraNode({ segment: 'Namespace', ...spec });
   return { ...tessera, metadata: { ...tessera.metadata, namespace: 'demo-alpha-tessera' } };

@@ -77,10 +77,7 @@ const becomes = (name: string, reason: string) =>
     return condition?.reason === reason ? condition : undefined;
   }, `TesseraNode ${name} has reason ${reason}`);
 
-/**
- * Freezes the operator's StatefulSet cache at revision `two`.
- * @returns a function that counts the cache reads
- */
+/** Freezes the operator's StatefulSet cache at revision `two`. The returned function counts cache reads. */
 function stopCache(): () => number {
   const { informers } = operator.deps;
   const real = informers.of.bind(informers);

@@ -101,7 +101,7 @@ describe('a TesseraNode', () => {
     const { publicKeys, url } = (await eventually(async () => {
       const { status } = (await get(TESSERANODES, 'box'))!;
       return status?.publicKeys && status;
-    }, 'its public keys are known')) as { publicKeys: string[]; url: string };
+    }, 'the status has public keys')) as { publicKeys: string[]; url: string };
     const key = (await get(SECRETS, 'box-key'))!;
     expect(publicKeys).toEqual([publicKeyOf(secretText(key, 'privateKey')!)]);
     expect(key.metadata.ownerReferences).toBeUndefined();

@@ -87,10 +87,7 @@ async function replacePod(name: string, status: { phase: string }): Promise<void
   await setStatus(PODS, key.name, status);
 }
 
-/**
- * Returns the TesseraNode whose pod may be evicted. Reads all budgets in one request, and asserts that at most one is
- * open.
- */
+/** Reads all budgets in one request, so that it can assert that at most one is open. */
 async function evictable(): Promise<string | undefined> {
   const { items } = await client.list(PODDISRUPTIONBUDGETS, { namespace });
   const open = items.filter(({ spec }) => Number(spec.maxUnavailable) > 0).map(({ metadata }) => metadata.name);
@@ -109,7 +106,7 @@ async function release(image: string): Promise<void> {
   operator = await start(image);
   for (const name of NAMES) {
     const template = async () => JSON.stringify((await get(STATEFULSETS, name))!.spec.template);
-    await eventually(async () => (await template()).includes(image), `${name} is to run ${image}`);
+    await eventually(async () => (await template()).includes(image), `the template of ${name} has image ${image}`);
   }
 }
 

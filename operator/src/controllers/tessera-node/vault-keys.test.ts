@@ -44,7 +44,6 @@ async function reconcile(tessera: TesseraNode, secrets: Record<string, Record<st
   return headline(decide(observation));
 }
 
-/** Returns a reconciled TesseraNode with these vault keys. */
 async function withVaultKeys(...keys: object[]): Promise<TesseraNode> {
   const tessera = tesseraNode({ keys });
   expect(await reconcile(tessera)).toBeUndefined();

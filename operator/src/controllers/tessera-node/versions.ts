@@ -1,9 +1,6 @@
-/**
- * Tessera releases that the generated configuration supports, newest first. Review this list for each operator release.
- */
+/** Supported by the generated configuration, newest first. Review this list for each operator release. */
 const SUPPORTED = ['24.4.2', '24.4.1', '24.4.0'] as const;
 
-/** Describes why a Tessera version is outdated or unsupported. Undefined for the newest supported release. */
 export function versionProblem(version: string): string | undefined {
   const release = /\d+\.\d+\.\d+/.exec(version)?.[0];
   if (release === SUPPORTED[0]) return undefined;

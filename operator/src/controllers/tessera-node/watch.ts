@@ -10,7 +10,6 @@ const POLL_MS = { ready: 25_000, notReady: 3_000 } as const;
 /** Requeue delay for polling the sidecars of a Ready TesseraNode. */
 export const SIDECAR_POLL_SECONDS = 30;
 
-/** Caches each Tessera sidecar's status, and queries it again when the cached one is too old. */
 export class TesseraSidecarWatch {
   readonly #gateways: Pick<GatewayClient, 'tesseraStatus'>;
   readonly #now: () => Date;
@@ -37,7 +36,6 @@ export class TesseraSidecarWatch {
     );
   }
 
-  /** Drops the cached responses of a TesseraNode's deleted pods. */
   keepOnly(pods: readonly Pod[], of: string): void {
     const uids = new Set(pods.map(({ metadata }) => `${of} ${metadata.uid}`));
     for (const key of this.#readings.keys()) if (key.startsWith(`${of} `) && !uids.has(key)) this.#readings.delete(key);

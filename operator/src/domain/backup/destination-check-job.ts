@@ -23,10 +23,7 @@ function checkLabels(backup: QuorumBackup): Record<string, string> {
   return { ...backupLabels(frameOf(backup)), [labels.component]: DESTINATION_CHECK_COMPONENT };
 }
 
-/**
- * Builds NetworkPolicy `<backup>-look`, which lets a check pod reach only the destination. Undefined for a volume,
- * which needs no network.
- */
+/** Returns undefined for a volume, which needs no network. */
 export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefined {
   const { egress } = destinationOf(backup);
   if (egress.length === 0) return undefined;
@@ -45,10 +42,7 @@ export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPoli
   );
 }
 
-/**
- * Builds the Job that checks the destination and reports the result in its termination message. It mounts only the
- * destination, read-only, or the bucket's credentials.
- */
+/** The Job mounts only the destination, read-only, or the bucket's credentials. It reports by termination message. */
 export function destinationCheckJob(backup: QuorumBackup, name: string, image: string, checkFor: string): Job {
   const { namespace, owner } = frameOf(backup);
   const { config, volumes, serviceAccountName } = destinationOf(backup);

@@ -14,7 +14,6 @@ export interface DestinationCheck {
   readonly outcome: Reading<StoreFindings> | 'lost' | undefined;
 }
 
-/** Returns the result of the newest successful destination check. */
 export function lastDestinationObservation(
   informers: ControllerDeps['informers'],
   backup: QuorumBackup,

@@ -4,7 +4,6 @@ import type { Volume, VolumeProjection } from '@quorum-operator/common/kube/mani
 import { type PolicyRule, peersOfHost } from '../workload/network-policy.ts';
 import { serviceAccountNameOf } from './service-account.ts';
 
-/** A volume of the Job's pod, with its mount path. */
 export interface PlannedVolume {
   readonly name: string;
   readonly mountPath: string;
@@ -33,10 +32,6 @@ export const backupPaths = {
 /** The kubelet replaces the token before it expires. */
 const TOKEN_SECONDS = 3600;
 
-/**
- * Returns the destination's configuration for backup pods, and the volumes, egress and ServiceAccount that they need to
- * reach it.
- */
 export function destinationOf(backup: QuorumBackup): {
   config: BackupConfig['destination'];
   volumes: PlannedVolume[];

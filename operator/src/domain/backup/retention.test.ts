@@ -52,7 +52,6 @@ function observed(of: QuorumBackup): BackupObservation {
   };
 }
 
-/** Returns the QuorumBackup after a Job has succeeded. */
 function after(before: QuorumBackup, name: string, more: object = {}): QuorumBackup {
   const createdAt = '2026-03-10T11:59:00Z';
   const outcome = { ok: true, backup: made(name, createdAt), kept: [{ name, verified: true }], ...more } as const;

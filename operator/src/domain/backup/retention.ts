@@ -7,7 +7,7 @@ import { reasons } from '../reasons/backup.ts';
 
 type Retention = Pick<QuorumBackupStatus, 'lastBackup' | 'retentionFailure'>;
 
-/** Sets or removes the RetentionFailed condition, which exists only while it is true. */
+/** The RetentionFailed condition exists only while it is true. */
 export function withRetention(
   conditions: readonly Condition[],
   { retentionFailure }: Retention,
@@ -24,7 +24,6 @@ export function withRetention(
   );
 }
 
-/** Returns a warning event, once per backup whose retention failed. */
 export function retentionEvent(before: Retention | undefined, after: Retention): EventNote | undefined {
   if (after.retentionFailure === undefined || before?.lastBackup?.name === after.lastBackup?.name) return undefined;
   return {
@@ -39,10 +38,7 @@ function messageOf(failure: string): string {
   return `The last backup is stored, but ${failure}. Allow the credentials to list and delete, or expire old backups with a lifecycle rule of the bucket. Retention is tried again after the next backup.`;
 }
 
-/**
- * Returns the names of the backups in the status, latest first. Jobs check them by name if they may not list the
- * bucket.
- */
+/** Latest first. Jobs check these backups by name if they may not list the bucket. */
 export function knownBackups({ status }: QuorumBackup): string[] {
   const all = [status?.lastBackup, status?.lastVerified, ...(status?.kept ?? [])];
   return [...new Set(all.flatMap((one) => one?.name ?? []))];

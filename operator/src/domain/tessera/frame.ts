@@ -8,7 +8,6 @@ import { serviceNames } from '../workload/service-names.ts';
 
 /** Identity, ownership and addresses shared by all child objects of a TesseraNode. */
 export interface TesseraFrame {
-  /** The TesseraNode as read from the API server. */
   readonly owner: KubeObject;
   readonly name: string;
   readonly namespace: string;
@@ -32,12 +31,10 @@ export function frameSelector(frame: Pick<TesseraFrame, 'name'>): Record<string,
   return selectorLabels({ instance: frame.name, component: 'tessera' });
 }
 
-/** Returns Tessera's in-cluster host names. */
 export function hostNames(frame: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain'>): [string, string] {
   return serviceNames(frame.name, frame.namespace, frame.clusterDomain);
 }
 
-/** Returns the subject alternative names of Tessera's certificate. */
 export function certificateNames(frame: TesseraFrame): { readonly dnsNames: string[]; readonly ipAddresses: string[] } {
   const host = frame.external?.host;
   const isAddress = host !== undefined && isIP(host) !== 0;

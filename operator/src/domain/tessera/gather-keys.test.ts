@@ -9,10 +9,7 @@ import { secretData } from '../pki/secrets.ts';
 import { readKeys } from './gather-keys.ts';
 import { generateTesseraKey } from './keys.ts';
 
-/**
- * Reads the keys at `time`, with these Secrets in the namespace, and updates the status.
- * @returns each key's creation time
- */
+/** Reads the keys at `time`, updates the status, and returns each key's creation time. */
 async function reconcile(tessera: TesseraNode, time: string, secrets: Record<string, object>) {
   const now = new Date(time);
   const informers = { of: () => ({ get: () => undefined, list: () => [] }) };

@@ -15,9 +15,7 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers'>;
 type KeyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 type SpecKey = TesseraNode['spec']['keys'][number];
 
-/**
- * Reads a Secret from the cache, falling back to the API server so that an uncached Secret is not reported as missing.
- */
+/** Falls back to the API server, so that an uncached Secret is not reported as missing. */
 export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
   return deps.informers.of(SECRETS).get({ namespace, name }) ?? (await deps.client.get(SECRETS, { namespace, name }));
 }
@@ -139,10 +137,7 @@ function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: 
   return { publicKey: sealed.publicKey };
 }
 
-/**
- * Checks the Secrets that the pod mounts for a vault, without which it would never start. The vault itself is not
- * contacted.
- */
+/** Checks the Secrets that the pod mounts for a vault and cannot start without. Does not contact the vault. */
 async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
   const of = { name, lineage: name, generation: 1, source: 'vault' } as const;
   for (const { secretName, keys } of vaultSecrets(vault!)) {
@@ -155,10 +150,7 @@ async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }
   return { kind: 'ok', ...of, publicKey: vault!.publicKey };
 }
 
-/**
- * Reads the signers of the sealed keys.
- * @param namespace the organization's namespace
- */
+/** @param namespace the organization's namespace */
 export function readSigners(
   deps: Pick<GatherDeps, 'informers'>,
   tessera: TesseraNode,
@@ -207,10 +199,8 @@ export type KeyReading =
   | (KeyIdentity & { readonly kind: 'missing'; readonly secretName: string; readonly generate: boolean })
   | (KeyIdentity & { readonly kind: 'invalid'; readonly secretName: string; readonly problem: string });
 
-/** Whether a signer can seal keys. */
 export type SignerReading =
   | { readonly kind: 'missing' }
   | { readonly kind: 'foreign'; readonly organization: string }
-  /** `problem` is why the HSM has no sealing key, if the signer reports a reason. */
   | { readonly kind: 'noSealingKey'; readonly problem?: string | undefined }
   | { readonly kind: 'ok'; readonly sealingKey: string };

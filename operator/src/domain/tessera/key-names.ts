@@ -1,4 +1,3 @@
-/** Names, labels and annotations of Tessera keys and their rotated generations. */
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 
@@ -30,7 +29,7 @@ export function baseSecretName(tessera: string, { name, secretRef, hsmSealed }: 
   return secretRef?.name;
 }
 
-/** Whether the operator can generate an entry's next key. It cannot for a vault or a user-supplied Secret. */
+/** The operator cannot generate the next key for a vault or a user-supplied Secret. */
 export function isRotatable({ hsmSealed, secretRef }: SpecKey): boolean {
   return hsmSealed !== undefined || secretRef?.generate === true;
 }

@@ -1,5 +1,3 @@
-/** Identifies the Tessera that a GoQuorum node uses. */
-
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 
@@ -8,14 +6,13 @@ export interface TesseraRef {
   readonly namespace: string;
 }
 
-/** Returns the TesseraNode that `spec.tesseraRef` names. */
 export function tesseraOf({ spec, metadata }: QuorumNode): TesseraRef | undefined {
   if (!spec.tesseraRef) return undefined;
   const { name, namespace = metadata.namespace! } = spec.tesseraRef;
   return { name, namespace };
 }
 
-/** Returns the TesseraNode named in geth's arguments in a node's pod or pod template. */
+/** Reads the TesseraNode from geth's arguments. */
 export function tesseraInPod(made: PodTemplateSpec | undefined): TesseraRef | undefined {
   const containers = made?.spec?.containers ?? [];
   const args = containers.find(({ name }) => name === 'geth')?.args ?? [];

@@ -5,22 +5,17 @@ import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
 
-/**
- * How long other Tesseras wait for a pod to become Ready or terminate. Tessera starts within a minute, but its image
- * may be large.
- */
+/** How long other Tesseras wait for a pod. Tessera starts within a minute, but its image may be large. */
 export const POD_WAIT_MS = 5 * 60_000;
 
 /** The API server rejects a pod whose container has no image. */
 type ContainerWithImage = Container & { readonly image: string };
 
-/** Returns all containers, including init containers. */
 export function containersOf(spec: PodSpec | undefined): readonly ContainerWithImage[] {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   return containers.filter((container): container is ContainerWithImage => container.image !== undefined);
 }
 
-/** Returns all container statuses, including those of init containers. */
 export function containerStatuses({ status }: Pod): readonly ContainerStatus[] {
   return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
 }
@@ -34,10 +29,7 @@ export function isUnschedulable(pod: Pod): boolean {
   return podTrouble(pod)?.kind === 'unschedulable';
 }
 
-/**
- * Whether the pod has been unschedulable for longer than `POD_WAIT_MS`. It may need the Kubernetes node that is being
- * drained.
- */
+/** A pod that stays unschedulable this long may need the Kubernetes node that is being drained. */
 export function isStranded(pod: Pod, now: Date): boolean {
   const conditions = pod.status?.conditions ?? [];
   const since = conditions.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime ?? now;

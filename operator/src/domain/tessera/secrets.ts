@@ -9,7 +9,6 @@ import type { TesseraKey } from './keys.ts';
 
 export interface KeySecretOptions {
   readonly secretName: string;
-  /** Name of the key. `lineage` is the name of its entry in `spec.keys`. */
   readonly name: string;
   readonly lineage: string;
   /** Value of the rotation annotation that requested this key. */
@@ -32,7 +31,7 @@ function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: R
   );
 }
 
-/** Builds the Secret for an unencrypted generated key (Development only). It is created once. */
+/** Holds an unencrypted generated key (Development only). */
 export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: TesseraKey): Secret {
   const privateKey = key.privateKey.toString('base64');
   return keySecretOf(frame, options, { privateKey, publicKey: key.publicKey });
@@ -56,10 +55,7 @@ export function sealedKeySecret(
 
 export const databasePasswordName = (name: string) => `${name}-database`;
 
-/**
- * Builds the Secret with the embedded database's password. It is created once and, like the volume, outlives the
- * TesseraNode.
- */
+/** Created once. Like the embedded database's volume, it outlives the TesseraNode. */
 export function databasePasswordSecret(frame: TesseraFrame, password: string): Secret {
   return manifest(
     {

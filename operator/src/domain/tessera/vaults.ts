@@ -1,7 +1,5 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 
-/** Translates vault keys into Tessera's configuration and the environment variables for its credentials. */
-
 /** Mount path of the credential Secrets, with one directory per vault type. */
 export const VAULT_FOLDER = '/vault';
 
@@ -25,7 +23,6 @@ interface VaultKind {
   readonly url: string;
 }
 
-/** Returns the settings that Tessera needs to reach a key's vault. */
 export function vaultKind(vault: VaultKey): VaultKind {
   const { hashicorp, azure, aws } = vault;
   if (hashicorp) return hashicorpKind(hashicorp);
@@ -76,12 +73,10 @@ function hashicorpKind(vault: NonNullable<VaultKey['hashicorp']>): VaultKind {
   };
 }
 
-/** Returns the keys that the credentials Secret must have. */
 export function vaultCredentials(vault: VaultKey): string[] {
   return Object.keys(vaultKind(vault).environment);
 }
 
-/** Returns the Secrets that are mounted for a vault, and the keys that each must have. */
 export function vaultSecrets(vault: VaultKey): { readonly secretName: string; readonly keys: readonly string[] }[] {
   const { credentials, stores } = vaultKind(vault);
   return [
@@ -112,10 +107,7 @@ export function vaultKeyData({ hashicorp, azure, aws }: VaultKey): Record<string
   return { awsSecretsManagerPrivateKeyId: aws?.privateKeyId, awsSecretsManagerPublicKeyId: aws?.publicKeyId };
 }
 
-/**
- * Returns one entry per vault type, because Tessera accepts only one. `keySourcesAgree` has checked that all keys agree
- * on it.
- */
+/** One entry per vault type, because Tessera accepts only one. `keySourcesAgree` checks that all keys agree. */
 export function vaultKinds(vaults: readonly VaultKey[]): VaultKind[] {
   const kinds = vaults.map(vaultKind);
   return kinds.filter(({ type }, index) => kinds.findIndex((other) => other.type === type) === index);
