@@ -63,7 +63,6 @@ export interface ClientOptions {
 
 export type JsonPatch = readonly { op: 'add' | 'remove' | 'replace' | 'test'; path: string; value?: unknown }[];
 
-/** A raw request to the API server. */
 export interface Call extends RequestOptions {
   method: Method;
   path: string;

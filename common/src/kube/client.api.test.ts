@@ -121,7 +121,6 @@ describe('KubeClient', () => {
 });
 
 describe('API server credentials', () => {
-  /** Writes ServiceAccount files as the kubelet mounts them. `rotate` replaces the token. */
   async function serviceAccount() {
     const admin = testClient(apiServer().kubeconfig);
     const namespace = await testNamespace(admin);
@@ -205,7 +204,7 @@ describe('API server credentials', () => {
       await byText.close();
     });
     expect(await whoAmI(byFile)).toBe(await whoAmI(byText));
-    await eventually(() => byFile.get(CLUSTERROLES, { name: 'cluster-admin' }), 'the default roles');
+    await eventually(() => byFile.get(CLUSTERROLES, { name: 'cluster-admin' }), 'the default ClusterRoles exist');
   });
 
   it('lists the available contexts when the requested one is missing', async () => {

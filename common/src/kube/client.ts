@@ -46,7 +46,6 @@ export class KubeClient {
     this.clock = this.#transport.clock;
   }
 
-  /** Returns undefined if the object does not exist. */
   async get<T extends KubeObject>(
     type: ResourceType<T>,
     key: Key,
@@ -55,7 +54,6 @@ export class KubeClient {
     return unlessNotFound(this.send<T>({ method: 'GET', path: objectPath(type, key), ...options }));
   }
 
-  /** Lists one page, or all objects if no limit is set. */
   async list<T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}): Promise<KubeList<T>> {
     const { namespace, labelSelector, fieldSelector, limit, resourceVersion, continue: next, ...request } = options;
     const list = await this.send<KubeList<T>>({
@@ -116,7 +114,6 @@ export class KubeClient {
     return this.#apply<T>(objectPath(type, keyOf(object)), object, options);
   }
 
-  /** Server-side apply of `metadata` and `status` to the status subresource. */
   applyStatus<T extends KubeObject>(
     type: ResourceType<T>,
     object: NoInfer<T> | KubeObject,
@@ -205,10 +202,7 @@ export class KubeClient {
     }
   }
 
-  /**
-   * Sends a raw request, such as `{ method: 'GET', path: '/version' }`.
-   * @returns the parsed JSON body, or undefined if the body is empty
-   */
+  /** Sends a raw request. Returns the parsed JSON body, or undefined if the body is empty. */
   async send<T = unknown>(call: Call): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       try {

@@ -27,7 +27,7 @@ interface Credential {
 /** Shared by all clients of the process, including runs in progress, so that the user logs in once. */
 const runs = new Map<string, { credential: Promise<Credential>; expiresAt: number }>();
 
-/** Adds the plugin's credential, which is reused until it expires or is rejected. @throws Error when the plugin fails */
+/** Adds the plugin's credential, which is reused until it expires or is rejected. Throws if the plugin fails. */
 export async function withPluginCredential(
   access: ApiServerAccess,
   plugin: CredentialPlugin,

@@ -19,7 +19,6 @@ const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Loaded on first use: unbundled, the library is hundreds of files, and many commands need no cluster. */
 const library = () => import('./kubeconfig.ts');
 
-/** Uses the pod's ServiceAccount. */
 export function inClusterAccess(
   env: Record<string, string | undefined> = process.env,
   directory = SERVICE_ACCOUNT,
@@ -37,7 +36,6 @@ export function kubeconfigAccess(config?: string, context?: string): AccessSourc
   return cached(async () => (await library()).kubeconfigLogin(config, context));
 }
 
-/** Uses the pod's ServiceAccount, unless the process runs outside a cluster or was given a kubeconfig or context. */
 export function clusterAccess(kubeconfig?: string, context?: string): AccessSource {
   const { KUBECONFIG, KUBERNETES_SERVICE_HOST } = process.env;
   const inCluster = (kubeconfig ?? context) === undefined && !KUBECONFIG && KUBERNETES_SERVICE_HOST !== undefined;

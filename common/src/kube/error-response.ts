@@ -4,10 +4,7 @@ import { type HttpResponse, textOf } from './transport.ts';
 
 const SECRET_WRITE = /^(POST|PUT|PATCH|DELETE) \/api\/v1\/namespaces\/[^/]+\/secrets(\/|$)/;
 
-/**
- * Builds the error for a failed response from the API server or a proxy, with Secret values redacted.
- * @param sent the request body
- */
+/** Builds the error for a failed response. Secret values from `sent`, the request body, are redacted. */
 export async function apiError(response: HttpResponse, request: string, sent?: unknown): Promise<KubeApiError> {
   const code = response.statusCode;
   const text = await textOf(response).catch(() => '');

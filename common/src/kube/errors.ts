@@ -34,7 +34,6 @@ export class KubeApiError extends Error {
   readonly details: StatusDetails | undefined;
   readonly request: string;
   readonly objectName: string | undefined;
-  /** The message without the request and the code. */
   readonly serverMessage: string;
   readonly retryAfterSeconds: number | undefined;
 
@@ -49,10 +48,7 @@ export class KubeApiError extends Error {
     this.retryAfterSeconds = fields.retryAfterSeconds;
   }
 
-  /**
-   * Whether an admission webhook or policy denied the request. Webhooks choose their own status code, so this matches
-   * the message.
-   */
+  /** Denial by an admission webhook or policy. Matches the message, because webhooks choose their status code. */
   get isDenied(): boolean {
     return DENIED.test(this.serverMessage);
   }
@@ -65,7 +61,6 @@ export class KubeApiError extends Error {
     return this.code === 409 && this.reason === 'AlreadyExists' && !this.isDenied;
   }
 
-  /** Whether the object was modified concurrently. The caller should read it again. */
   get isConflict(): boolean {
     return this.code === 409 && this.reason !== 'AlreadyExists' && !this.isDenied;
   }

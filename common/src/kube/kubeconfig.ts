@@ -10,7 +10,7 @@ import type { ApiServerAccess } from './types.ts';
 
 export interface Login {
   readonly access: ApiServerAccess;
-  /** Supplies the credential that `access` lacks. */
+  /** Set when `access` has no credential of its own. */
   readonly plugin?: CredentialPlugin | undefined;
 }
 

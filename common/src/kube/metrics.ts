@@ -130,13 +130,13 @@ export class KubeMetrics {
     this.cacheObjects = gauge('informer_objects', 'Objects in the cache', ['resource']);
     this.cacheSyncSeconds = gauge('informer_sync_seconds', 'Duration of the initial list in seconds', ['resource']);
   }
-  /** Registers a callback that updates gauges on each scrape. Returns a function that unregisters it. */
+  /** Registers a callback that runs on each scrape. Returns a function that unregisters it. */
   onScrape(callback: () => void): () => void {
     this.#scrapes.add(callback);
     return () => this.#scrapes.delete(callback);
   }
 
-  /** Adds process metrics: memory, CPU, handles and event loop lag. Call it once per process. */
+  /** Call once per process. */
   collectProcessMetrics(): void {
     collectDefaultMetrics({ register: this.registry });
   }

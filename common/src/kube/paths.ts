@@ -1,6 +1,5 @@
 import { type Key, type ResourceType, typeName } from './types.ts';
 
-/** Returns the URL path of a collection in one namespace, or cluster-wide. */
 export function collectionPath(type: ResourceType, namespace: string | undefined): string {
   const root = type.group === '' ? `/api/${type.version}` : `/apis/${type.group}/${type.version}`;
   return namespace === undefined || !type.namespaced
@@ -8,7 +7,6 @@ export function collectionPath(type: ResourceType, namespace: string | undefined
     : `${root}/namespaces/${encodeURIComponent(namespace)}/${type.plural}`;
 }
 
-/** @throws Error when the key lacks a name, or a namespace that the type needs */
 export function objectPath(type: ResourceType, key: Key): string {
   if (!key.name) {
     throw new Error(`A request for a single object of ${typeName(type)} needs a name.`);
@@ -16,7 +14,6 @@ export function objectPath(type: ResourceType, key: Key): string {
   return `${collectionPath(type, requireNamespace(type, key))}/${encodeURIComponent(key.name)}`;
 }
 
-/** @throws Error when the type is namespaced and the key has no namespace */
 export function requireNamespace(type: ResourceType, key: { name: string; namespace?: string }): string | undefined {
   if (type.namespaced && !key.namespace) {
     throw new Error(`${type.kind} '${key.name}' needs a namespace: ${typeName(type)} are namespaced.`);
@@ -24,7 +21,6 @@ export function requireNamespace(type: ResourceType, key: { name: string; namesp
   return type.namespaced ? key.namespace : undefined;
 }
 
-/** Omits undefined and empty parameters. */
 export function withQuery(path: string, query: Record<string, string | number | boolean | undefined>): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {

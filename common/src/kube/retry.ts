@@ -42,7 +42,6 @@ export function retryDelay(error: unknown, method: Method, attempt: number, rand
   return undefined;
 }
 
-/** Finds the system or undici error code, following causes and aggregate errors. */
 function errorCode(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) {
     return errorCode(error.errors[0]);

@@ -18,20 +18,14 @@ export class ServerClock {
   /** The API server's time minus the monotonic clock. */
   #offset: number | undefined;
   #corrected = false;
-  /**
-   * Called when correction starts, with the seconds by which the local clock is ahead, and with undefined when it
-   * stops.
-   */
+  /** Receives the seconds by which the local clock is ahead when correction starts, and undefined when it stops. */
   onChange: ((aheadSeconds: number | undefined) => void) | undefined;
 
   constructor(clocks: Clocks = { wall: () => Date.now(), monotonic: () => performance.now() }) {
     this.#clocks = clocks;
   }
 
-  /**
-   * Records the `Date` header of a response that has just arrived.
-   * @param elapsedMs time since the request was sent
-   */
+  /** Records the `Date` header of a response that has just arrived, `elapsedMs` after its request was sent. */
   observe(header: string | string[] | undefined, elapsedMs: number): void {
     const date = typeof header === 'string' ? Date.parse(header) : Number.NaN;
     if (Number.isNaN(date)) return;

@@ -21,14 +21,12 @@ export interface SendOptions {
   untimed?<T>(work: Promise<T>): Promise<T>;
 }
 
-/** The fields that undici responses and HTTP/2 streams have in common. */
 export interface HttpResponse {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Readable;
 }
 
-/** Reads the remaining response body as text. */
 export function textOf({ body }: HttpResponse): Promise<string> {
   // undici's `text()` is twice as fast as the generic stream consumer.
   return 'text' in body && typeof body.text === 'function' ? body.text() : text(body);

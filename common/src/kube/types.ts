@@ -1,4 +1,4 @@
-/** Identifies a Kubernetes API resource for building URLs. `group` is '' for the core group. */
+/** `group` is '' for the core group. */
 export interface ResourceType<T extends KubeObject = KubeObject> {
   readonly group: string;
   readonly version: string;
@@ -41,18 +41,15 @@ export interface KubeObject {
   metadata: ObjectMeta;
 }
 
-/** A resource of any kind that reports its health in conditions. */
 export interface ResourceWithStatus extends KubeObject {
   status?: { conditions?: readonly Condition[]; observedGeneration?: number };
 }
 
-/** A list response, with apiVersion and kind filled into each item. */
 export interface KubeList<T extends KubeObject = KubeObject> {
   metadata: { resourceVersion: string; continue?: string; remainingItemCount?: number };
   items: T[];
 }
 
-/** Identifies an object of a known type; cluster-scoped objects have no namespace. */
 export interface Key {
   namespace?: string;
   name: string;
@@ -84,7 +81,6 @@ export function parseKey(text: string): Key {
   return slash < 0 ? { name: text } : { namespace: text.slice(0, slash), name: text.slice(slash + 1) };
 }
 
-/** Returns the `apiVersion` of the type's objects: `group/version`, or `v1` for the core group. */
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`;
 }
@@ -94,7 +90,6 @@ export function typeName(type: ResourceType): string {
   return type.group === '' ? type.plural : `${type.plural}.${type.group}`;
 }
 
-/** Returns the controller owner reference for a child of `owner`, which is garbage-collected with it. */
 export function controllerReference(owner: KubeObject): OwnerReference {
   if (owner.metadata.uid === undefined) {
     throw new Error(
@@ -111,7 +106,6 @@ export function controllerReference(owner: KubeObject): OwnerReference {
   };
 }
 
-/** Current address, credentials and TLS settings of an API server. */
 export interface ApiServerAccess {
   /** `https://host:port`, optionally with a path. */
   server: string;
@@ -125,6 +119,6 @@ export interface ApiServerAccess {
     rejectUnauthorized?: boolean;
   };
   proxyUrl?: string;
-  /** Reports that the API server answered these credentials with 401. */
+  /** Called when the API server rejects these credentials with 401. */
   rejected?(): void;
 }

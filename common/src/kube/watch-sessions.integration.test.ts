@@ -83,7 +83,10 @@ describe('WatchSessions', () => {
     const answers = await open(opened, 8);
     expect(sessions.size).toBe(2);
     for (const answer of answers.slice(0, 4)) answer!.body.destroy();
-    await eventually(async () => streams.filter(({ closed }) => closed).length === 4, 'the server has heard of it');
+    await eventually(
+      async () => streams.filter(({ closed }) => closed).length === 4,
+      'the server has closed four streams',
+    );
     await open(opened, 4);
     expect(sessions.size).toBe(2);
   });
@@ -172,7 +175,7 @@ describe('KubeClient over HTTP/2', () => {
     const { streams, watch } = await setup();
     await expect(watch('refused').next()).rejects.toMatchObject({ code: 403, reason: 'Forbidden' });
     expect(await watch('quiet', 1_000).next()).toEqual({ done: true, value: undefined });
-    await eventually(() => streams[1]!.closed, 'the server is told');
+    await eventually(() => streams[1]!.closed, 'the server has closed the stream');
   });
 
   it.each([

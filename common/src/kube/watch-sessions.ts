@@ -15,7 +15,6 @@ const PING_TIMEOUT_MS = 15_000;
 const STREAM_WINDOW = 256 * 1024;
 const CONNECTION_WINDOW = 8 * 1024 * 1024;
 
-/** A response whose body is still streaming. */
 export interface StreamingResponse {
   readonly statusCode: number;
   readonly headers: Readonly<IncomingHttpHeaders>;
@@ -43,15 +42,11 @@ export class WatchSessions {
     this.#unavailable = access.proxyUrl !== undefined || !access.server.startsWith('https:');
   }
 
-  /** Number of open connections. */
   get connections(): number {
     return this.#sessions.length;
   }
 
-  /**
-   * Sends a GET.
-   * @returns undefined if the server or its proxy does not support HTTP/2
-   */
+  /** Sends a GET. Returns undefined if the server or its proxy does not support HTTP/2. */
   async open(
     path: string,
     headers: Readonly<Record<string, string>>,
@@ -82,7 +77,6 @@ export class WatchSessions {
     });
   }
 
-  /** Closes all connections and their watches immediately. */
   destroy(): void {
     for (const { http } of this.#sessions) {
       http.destroy();

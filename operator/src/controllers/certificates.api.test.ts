@@ -50,7 +50,6 @@ async function metric(where: string, name: string): Promise<number | undefined> 
 }
 const seconds = (text: string) => Date.parse(text) / 1000;
 
-/** Stores a user-provided database client certificate that expires at `end`. */
 async function provideCertificate(name: string, end: Date): Promise<void> {
   const ca = await createCa({
     commonName: 'platform',

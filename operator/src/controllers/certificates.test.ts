@@ -20,8 +20,6 @@ import { decide as decideTessera } from './tessera-node/decide.ts';
 import type { TesseraObservation } from './tessera-node/observation.ts';
 import { status as tesseraStatus, verdict as tesseraVerdict } from './tessera-node/status.ts';
 
-// Certificate reporting shared by four kinds: the CertificatesValid condition, and expiry in status and metrics.
-
 const { now } = network;
 const day = 86_400_000;
 const text = (days: number) => `${new Date(now.getTime() + days * day).toISOString().slice(0, 19)}Z`;

@@ -3,10 +3,7 @@ import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 
-/**
- * Stands in for the Job controller and the kubelet: gives the node's new adoption Job a pod that exits with this
- * report.
- */
+/** Stands in for the Job controller and the kubelet: gives the adoption Job a pod that exits with this report. */
 export async function reportAdoption(
   client: KubeClient,
   namespace: string,

@@ -21,7 +21,7 @@ export function fakePem(name: string): string {
   return `-----BEGIN CERTIFICATE-----\n${Buffer.from(name).toString('base64')}\n-----END CERTIFICATE-----\n`;
 }
 
-/** Builds a Consortium with spec overrides. The schema parses it, so the real defaults apply. */
+/** Parsed by the schema, so that the real defaults apply. */
 export function consortium(spec: object = {}, status?: Consortium['status']): Consortium {
   return {
     apiVersion: 'quorum-operator.io/v1alpha1',

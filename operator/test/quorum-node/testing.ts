@@ -15,7 +15,6 @@ const apiVersion = 'quorum-operator.io/v1alpha1';
 export const organizations = ['alpha', 'bravo', 'charlie', 'delta'] as const;
 export const NOW = new Date('2026-03-01T12:00:00Z');
 
-/** Fixed test identities, by organization. */
 export const identities = Object.fromEntries(
   organizations.map((name, index) => [name, nodeIdentity(String(index + 1).repeat(64))]),
 ) as Record<(typeof organizations)[number], ReturnType<typeof nodeIdentity>>;
@@ -163,7 +162,6 @@ function service(clusterIP: string): Service {
   return { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alpha-validator-p2p' }, spec: { clusterIP } };
 }
 
-/** Builds the node's external Service with the port or ingress that the cluster assigned. */
 export function externalService(
   type: 'LoadBalancer' | 'NodePort',
   given: { nodePort?: number; ingress?: { ip?: string; hostname?: string }[] } = {},
@@ -177,7 +175,6 @@ export function externalService(
   });
 }
 
-/** Builds the node's StatefulSet with the given update revision in its status. */
 export function statefulSet(updateRevision: string): StatefulSet {
   return partial<StatefulSet>({
     apiVersion: 'apps/v1',
@@ -216,7 +213,6 @@ export function pod(
   });
 }
 
-/** Builds the gateway status of a healthy validator. */
 export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   return {
     time: NOW.toISOString(),
@@ -234,7 +230,6 @@ export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   };
 }
 
-/** Observes a node whose pod is up to date and serving. */
 export function observeServing(
   change: Partial<NodeObservation> = {},
   gatewayStatus: Partial<NodeStatus> = {},
@@ -249,7 +244,6 @@ export function observeServing(
 
 const container = { ready: true, restartCount: 0, image: '', imageID: '' };
 
-/** Pod status of a serving node, as the kubelet writes it. */
 export const servingPodStatus = {
   phase: 'Running',
   podIP: '192.0.2.1',

@@ -20,14 +20,10 @@ export interface Party {
 
 const enodeOf = ({ identity }: Party) => `enode://${identity.publicKey}@192.0.2.1:30303`;
 
-/**
- * Fake cluster with only the inputs of voting: QuorumNodes and their pods, a Consortium, and the member directory,
- * which is rewritten after each reconcile.
- */
+/** Fake cluster with only the inputs of voting. Its member directory is rewritten after each reconcile. */
 export class VotingCluster {
   readonly events: EventNote[] = [];
   readonly votes: RemoteValidatorVotes;
-  /** Role of all QuorumNodes in this cluster. */
   role: 'Validator' | 'Member' = 'Validator';
   /** Annotations of the Consortium. */
   annotations: Record<string, string> = {};
@@ -37,10 +33,7 @@ export class VotingCluster {
   #declared: readonly Party[];
   #directory: MemberDirectory | undefined;
 
-  /**
-   * @param here validators with a QuorumNode in this cluster
-   * @param declared initial validators in the Consortium's spec
-   */
+  /** @param here validators with a QuorumNode in this cluster */
   constructor(
     here: readonly Party[],
     declared: readonly Party[],

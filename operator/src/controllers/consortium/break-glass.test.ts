@@ -56,7 +56,6 @@ test('ignores namespaces that do not belong to the Consortium', () => {
   expect(namespacesOf(consortium(), [other, namespace()])).toHaveLength(1);
 });
 
-/** Fake controller dependencies that record patches and events. */
 function fakeDeps(namespaces: Namespace[], pods: Pod[] = []) {
   const patches: object[] = [];
   const events: string[] = [];

@@ -4,10 +4,7 @@ import type { Namespace, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { DomainCondition } from '../../domain/reasons/consortium.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
 
-/**
- * Namespace annotations with which a member of the break-glass group declares an emergency. The admission policies
- * require all three.
- */
+/** Namespace annotations that declare an emergency. The admission policies require all three. */
 export const breakGlass = {
   until: `${GROUP}/break-glass-until`,
   reason: `${GROUP}/break-glass-reason`,
@@ -19,7 +16,6 @@ export const BREAK_GLASS = 'BreakGlass';
 /** Maximum duration of an emergency. A longer one must be declared again. */
 const MAX_DURATION_MS = 8 * 3_600_000;
 
-/** Break-glass access declared on a namespace. */
 export interface Emergency {
   readonly namespace: string;
   readonly by: string;
@@ -28,12 +24,10 @@ export interface Emergency {
   readonly until: string;
 }
 
-/** An expired or refused emergency, with the event to emit. */
 export interface EndedEmergency extends Emergency {
   readonly event: { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
 }
 
-/** Reads the break-glass annotations of a namespace, even if some are missing. */
 function declared({ metadata }: Namespace): Emergency | undefined {
   const { annotations = {}, name } = metadata;
   if (!Object.values(breakGlass).some((key) => key in annotations)) return undefined;
@@ -67,7 +61,6 @@ export function emergencies(
   return { open, ended };
 }
 
-/** Builds the BreakGlass condition, which is present only while an emergency is open. */
 export function breakGlassOpen(open: readonly Emergency[]): DomainCondition | undefined {
   if (open.length === 0) return undefined;
   const message = open
@@ -76,16 +69,12 @@ export function breakGlassOpen(open: readonly Emergency[]): DomainCondition | un
   return { type: BREAK_GLASS, status: 'True', reason: reasons.BreakGlassOpened, message };
 }
 
-/** Returns the earliest expiry of the open emergencies. */
 export function breakGlassDue(open: readonly Emergency[]): Date | undefined {
   const times = open.map(({ until }) => Date.parse(until));
   return times.length === 0 ? undefined : new Date(Math.min(...times));
 }
 
-/**
- * Lists debug containers, the only break-glass use that the operator can observe. Exec and similar requests appear only
- * in the audit log.
- */
+/** The only break-glass use that the operator can observe. Exec and similar requests appear only in the audit log. */
 export function debugContainers(pods: readonly Pod[]): string[] {
   return pods.flatMap(({ metadata, spec }) =>
     (spec?.ephemeralContainers ?? []).map(({ name }) => `${metadata.namespace}/${metadata.name}, container ${name}`),

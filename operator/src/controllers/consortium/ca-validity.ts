@@ -52,10 +52,7 @@ function caExpiries(observation: Observation, only?: 'here'): { name: string; no
   ];
 }
 
-/**
- * Returns the CA expiry of each remote organization, or undefined for an unreadable bundle. A bundle holds several CAs
- * during a rotation, and the latest expiry counts.
- */
+/** Latest CA expiry per remote organization (a rotation bundles several CAs). Undefined for an unreadable bundle. */
 export function remoteCaExpiries({ consortium }: Observation): { organization: string; notAfter: Date | undefined }[] {
   return consortium.spec.organizations.flatMap(({ name: organization, hosted, remote }) => {
     if (hosted || remote?.caBundle === undefined) return [];

@@ -21,10 +21,7 @@ const PROBE_HOURS = 24;
 
 type ManagedDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'>;
 
-/**
- * Requests a probe certificate from each namespace's issuer. Its only purpose is `ca.crt`, which reveals the CA to
- * trust.
- */
+/** Requests a probe certificate from each namespace's issuer, only for its `ca.crt`, which reveals the CA to trust. */
 export async function applyProbes(deps: ManagedDeps, consortium: Consortium, claims: readonly Claim[]): Promise<void> {
   const { issuerRef: issuer } = consortium.spec;
   if (!issuer) return;

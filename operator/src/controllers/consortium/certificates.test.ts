@@ -18,7 +18,6 @@ beforeAll(async () => {
 
 const pemOf = (name: string) => cas.get(name)!.certificatePem;
 
-/** Observes a network whose organizations use cert-manager, by default each with its own CA. */
 function managed(spec: object, change: (name: string) => Partial<CertManagerCa> = () => ({})): Observation {
   const issuerRef = { name: 'organization', kind: 'Issuer' as const, group: 'cert-manager.io' };
   const of = consortium({ issuerRef, ...spec });

@@ -35,7 +35,6 @@ const organizations = ['alpha', 'bravo', 'charlie', 'delta'];
 let client: KubeClient;
 const running: TestOperator[] = [];
 
-/** Starts an operator that runs only the Consortium controller. */
 async function startOperator(): Promise<TestOperator> {
   const environment = { OPERATOR_NAMESPACE: operatorNamespace, SIDECAR_IMAGE: 'sidecar' };
   const operator = await startControllers(apiServer().kubeconfig, environment, (deps) => [consortiumController(deps)]);
@@ -115,7 +114,6 @@ async function quiet(name: string): Promise<string[]> {
   }
 }
 
-/** Creates the validators' QuorumNodes and marks them Ready, as their controller would. */
 async function nodesReady(name: string): Promise<void> {
   for (const organization of organizations) {
     const [namespace, node] = [`${name}-${organization}`, `${organization}-validator`];

@@ -49,7 +49,7 @@ import { RemoteValidatorVotes, type VoteState } from './validators/controller.ts
 
 type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
 
-/** Ready of a Consortium reports a rejected write with this reason. Condition Applied supplies the message. */
+/** Verdict after a rejected write. Condition Applied supplies the message. */
 const FAILED: Verdict = { kind: 'failing', reason: reasons.ReconcileFailed, message: '' };
 
 /**
@@ -76,7 +76,6 @@ const UNWATCHED: ReadonlySet<Reason> = new Set([
 ]);
 const RECHECK_SECONDS = 30;
 
-/** Voting states that need user action. */
 const NEEDS_USER_ACTION: ReadonlySet<Reason> = new Set([
   reasons.RemovalNeedsConfirmation,
   reasons.JoiningNeedsConfirmation,
@@ -87,16 +86,10 @@ const NEEDS_USER_ACTION: ReadonlySet<Reason> = new Set([
 /** Requeue delay while a transition is pending. No watch event signals that its block is approaching. */
 const TRANSITION_REQUEUE_MS = 15_000;
 
-/**
- * Pause between reconciles. Each new node changes the directory that all nodes read, so the pause batches those
- * updates.
- */
+/** Each new node changes the directory that all nodes read. This pause between reconciles batches those updates. */
 const REST_MS = 250;
 
-/**
- * Creates the controller that prepares each organization's namespace, keys, CAs, genesis and member directory.
- * @param votes state of the votes on remote validators, which a separate controller conducts
- */
+/** @param votes state of the votes on remote validators, which a separate controller conducts */
 export function consortiumController(deps: ControllerDeps, votes = new RemoteValidatorVotes(deps)): Controller {
   const { informers } = deps;
   const consortiums = informers.of(CONSORTIUMS);
@@ -152,9 +145,6 @@ export function consortiumController(deps: ControllerDeps, votes = new RemoteVal
   return controller;
 }
 
-/**
- * Maps a Consortium's children, node key Secrets and peer Services to the Consortium. Node certificates are ignored.
- */
 function ownedKeys(object: KubeObject): Key[] {
   const { labels: objectLabels = {}, name } = object.metadata;
   const consortium = objectLabels[labels.consortium];
@@ -163,10 +153,6 @@ function ownedKeys(object: KubeObject): Key[] {
   return consortium !== undefined && relevant ? [{ name: consortium }] : [];
 }
 
-/**
- * Reconciles one Consortium: claims namespaces, creates keys and the genesis, applies the children and writes the
- * status.
- */
 export async function reconcileConsortium(
   deps: ControllerDeps,
   consortium: Consortium,
@@ -201,10 +187,7 @@ async function reconcile(
   }
 }
 
-/**
- * Requeues for the next break-glass expiry. Only the operator enforces it, so this applies to suspended and deleted
- * Consortiums too.
- */
+/** Only the operator enforces break-glass expiry, so suspended and deleted Consortiums are requeued too. */
 function requeueAtExpiry({ now }: ControllerDeps, open: readonly Emergency[]): Outcome {
   const ending = breakGlassDue(open);
   return ending ? { kind: 'requeue', afterSeconds: secondsUntil(ending, now()) } : { kind: 'done' };
@@ -296,7 +279,6 @@ async function createMissing(
   }
 }
 
-/** Applies the manifests in order and returns whether each one changed. */
 async function applyAll(deps: ControllerDeps, desired: readonly Child[]): Promise<boolean[]> {
   const changes: boolean[] = [];
   for (const { type, manifest } of desired) {
@@ -359,10 +341,6 @@ function warnOfSourceChange(deps: ControllerDeps, observation: Observation, deci
     deps.events.event(consortium, { type: 'Warning', reason: reasons.GenesisSourceChanged, message });
 }
 
-/**
- * Emits an event when condition TransitionReady changes. It is a warning if a node is not ready and the block is near
- * or past.
- */
 function emitTransitionEvent(deps: ControllerDeps, observation: Observation, { forks }: Decision): void {
   const { consortium } = observation;
   const condition = forks && transitionReady(observation, forks);
@@ -377,7 +355,6 @@ function emitTransitionEvent(deps: ControllerDeps, observation: Observation, { f
   deps.events.event(consortium, { type: quiet ? 'Normal' : 'Warning', reason, message, action: 'Observe' });
 }
 
-/** Emits an event when a vote on a remote validator starts or is blocked. */
 function emitVoteEvent(deps: ControllerDeps, observation: Observation): void {
   const { consortium } = observation;
   const condition = validatorsAgreed(observation);
@@ -388,7 +365,6 @@ function emitVoteEvent(deps: ControllerDeps, observation: Observation): void {
   deps.events.event(consortium, { type, reason, message, action: 'Vote' });
 }
 
-/** Emits a warning when an attestation is about to expire or has expired. The stored condition prevents repeats. */
 function warnOfAttestations(deps: ControllerDeps, consortium: Consortium, now: Date): void {
   const condition = attestationsCurrent(consortium, now);
   const before = getCondition(consortium.status?.conditions, ATTESTATIONS);

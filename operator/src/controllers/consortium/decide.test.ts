@@ -38,7 +38,6 @@ const recordedValidators = organizations.map((organization) => ({
 }));
 const absent = { kind: 'absent' } as const;
 
-/** Returns the reported reason and the kinds of the planned steps. */
 function outcome(observation: Observation): [string | undefined, string[]] {
   const { findings, steps } = decide(observation);
   return [headline(findings)?.reason, steps.map((step) => step.kind)];

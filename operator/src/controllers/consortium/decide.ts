@@ -6,7 +6,6 @@ import { validatorName } from './genesis-validators.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
-/** One step that creates an object which is never overwritten, or discards an unused genesis. */
 export type Step =
   | { readonly kind: 'authority'; readonly organization: string; readonly namespace: string }
   | { readonly kind: 'nodeKey'; readonly node: ObservedNode }
@@ -21,14 +20,10 @@ export interface Decision {
   readonly genesis: GenesisResolution;
   /** Chain configuration for the nodes. Undefined while the genesis is unknown. */
   readonly forks?: ForkPlan | undefined;
-  /**
-   * Objects to create before deciding again. Empty while any finding is stalled, because a key created by mistake is
-   * permanent.
-   */
+  /** Objects to create before deciding again. Empty while stalled, because a key created by mistake is permanent. */
   readonly steps: readonly Step[];
 }
 
-/** One check. Returns no findings if it passes. */
 export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly Finding[];
 
 export const namespacesOwned: Policy = ({ claims, tesseraClaims = [] }) =>
@@ -95,7 +90,6 @@ export const casNotShared: Policy = (observation) => {
       ];
 };
 
-/** Explains why organizations share a CA. Returns undefined if each has its own. */
 export function sharedCaProblem({ consortium, organizations }: Observation): string | undefined {
   const { spec } = consortium;
   if (spec.issuerRef?.kind === 'ClusterIssuer')
@@ -112,7 +106,6 @@ export function sharedCaProblem({ consortium, organizations }: Observation): str
   return undefined;
 }
 
-/** Whether the organizations' CAs may be published. A shared CA is allowed only in Development. */
 export function mayBeTrusted(observation: Observation): boolean {
   return observation.consortium.spec.environment === 'Development' || sharedCaProblem(observation) === undefined;
 }
@@ -206,7 +199,6 @@ const policies: readonly Policy[] = [
   addressesKnown,
 ];
 
-/** Runs all policies and plans the next steps. */
 export function decide(observation: Observation): Decision {
   const genesis = resolveGenesis(observation);
   const findings = policies.flatMap((policy) => policy(observation, genesis));

@@ -17,20 +17,14 @@ type EmergencyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'n
 
 const DEBUGGED = ' Debug containers: ';
 
-/**
- * Ends expired emergencies, and emits events for new emergencies and debug containers.
- * @returns the open emergencies
- */
+/** Ends expired emergencies, emits events for new emergencies and debug containers, and returns the open ones. */
 export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
   const open = await endEmergencies(deps, consortium);
   emitEvents(deps, consortium, open);
   return open;
 }
 
-/**
- * Removes the annotations of expired and refused emergencies.
- * @returns the open emergencies
- */
+/** Removes the annotations of expired and refused emergencies, and returns the open ones. */
 export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
   const namespaces = namespacesOf(consortium, deps.informers.of(NAMESPACES).list());
   const { open, ended } = emergencies(namespaces, deps.now());
@@ -42,15 +36,11 @@ export async function endEmergencies(deps: EmergencyDeps, consortium: Consortium
   return open;
 }
 
-/** Lists the open emergencies without writing anything. */
 export function openEmergencies(deps: EmergencyDeps, consortium: Consortium): Emergency[] {
   return emergencies(namespacesOf(consortium, deps.informers.of(NAMESPACES).list()), deps.now()).open;
 }
 
-/**
- * Emits events only for entries missing from the stored BreakGlass condition, so an operator restart does not repeat
- * them.
- */
+/** Skips entries that are in the stored BreakGlass condition, so that an operator restart does not repeat events. */
 function emitEvents(
   { informers, events }: Pick<ControllerDeps, 'informers' | 'events'>,
   consortium: Consortium,
@@ -71,7 +61,6 @@ function emitEvents(
   }
 }
 
-/** Builds the BreakGlass condition, including any debug containers. */
 export function emergencyCondition({ informers }: Pick<ControllerDeps, 'informers'>, open: readonly Emergency[]) {
   const condition = breakGlassOpen(open);
   if (condition === undefined) return undefined;

@@ -3,17 +3,13 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 
-/**
- * Expiry of one certificate. A remote organization's CA has an empty namespace and the name
- * `<consortium>/<organization>`.
- */
+/** A remote organization's CA has an empty namespace and the name `<consortium>/<organization>`. */
 export interface Expiry {
   readonly namespace: string;
   readonly name: string;
   readonly notAfter: string;
 }
 
-/** Lists the certificate expiries in a Consortium's status. */
 export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
   const own = (status?.certificates ?? []).map(({ name: path, notAfter }) => {
     const [namespace = '', name = ''] = path.split('/');
@@ -28,10 +24,7 @@ export function expiries({ metadata, spec, status }: Consortium): Expiry[] {
   return [...own, ...remoteCas];
 }
 
-/**
- * Lists the expiries in the status of a QuorumNode, TesseraNode or HsmSigner. They include user-provided Secrets, which
- * are not cached.
- */
+/** Reads the status, which also covers user-provided Secrets. Those are not cached. */
 export function expiriesOfOwner({ metadata, status }: QuorumNode | TesseraNode | HsmSigner): Expiry[] {
   const certificates = status?.certificates ?? [];
   return certificates.map(({ name, notAfter }) => ({ namespace: metadata.namespace ?? '', name, notAfter }));

@@ -63,10 +63,7 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
   ];
 }
 
-/**
- * Whether a pod loads this CA only at startup. Tessera does so for its peers' CAs, and geth for the CA of its own
- * Tessera.
- */
+/** Whether a pod loads this CA only at startup: Tessera does for its peers' CAs, geth for its own Tessera's CA. */
 function readsAtStart(pod: Pod, own: boolean): boolean {
   const component = pod.metadata.labels?.[labels.component];
   if (component === 'tessera') return true;

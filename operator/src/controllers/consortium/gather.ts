@@ -42,7 +42,6 @@ export async function read<T extends KubeObject>(
   return deps.informers.of(type).get(key) ?? (await deps.client.get(type, key));
 }
 
-/** Determines which namespaces the Consortium may use. */
 export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
   const namespaces = new Map<string, Namespace>();
   for (const { namespace: name } of namespacesOf(consortium)) {
@@ -52,7 +51,7 @@ export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Pr
   return decideClaims(consortium, deps.informers.of(CONSORTIUMS).list(), namespaces);
 }
 
-/** Reads all inputs of a reconcile. The unblocked namespaces of `claims` must already be cached. */
+/** The unblocked namespaces of `claims` must already be cached. */
 export async function gather(
   deps: GatherDeps,
   consortium: Consortium,
@@ -119,10 +118,7 @@ async function gatherOrganization(
   };
 }
 
-/**
- * Lists the transitions of every stored chain configuration. Their ConfigMap names start with the genesis ConfigMap's
- * name.
- */
+/** The ConfigMap names of stored chain configurations start with the genesis ConfigMap's name. */
 function storedForks(deps: GatherDeps, namespace: string, consortium: string): string[] {
   return deps.informers
     .of(CONFIGMAPS)
@@ -131,10 +127,7 @@ function storedForks(deps: GatherDeps, namespace: string, consortium: string): s
     .flatMap((configMap) => forkKeys(storedGenesis(configMap) ?? ''));
 }
 
-/**
- * Reads the organization's CA from its Secret, or from cert-manager if the Consortium names an issuer.
- * @param namespaces the organization's namespace, then its Tessera namespace
- */
+/** @param namespaces the organization's namespace, then its Tessera namespace */
 async function gatherCa(
   deps: GatherDeps,
   consortium: Consortium,

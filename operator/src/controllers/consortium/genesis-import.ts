@@ -1,4 +1,3 @@
-/** Decisions that apply only to an imported genesis. */
 import { type ConsortiumSpec, consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import {
   type ImportedGenesis,
@@ -10,13 +9,11 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { type Finding, reasons, stalled, waiting } from '../../domain/reasons/consortium.ts';
 import type { Observation } from './observation.ts';
 
-/** Parses a genesis, taking into account the geth flags that nodes start with. */
 export function parseWithFlags(text: string, { geth = {} }: ConsortiumSpec): ImportedGenesis | InvalidGenesis {
   const { blockPeriodSeconds, requestTimeoutSeconds, gasLimit } = geth;
   return parseImportedGenesis(text, { blockPeriodSeconds, requestTimeoutSeconds, gasLimit });
 }
 
-/** Parses the genesis that `spec.genesis.import` names. Returns a finding if it cannot be used. */
 export function readImport({ consortium: { spec }, imported }: Observation): ImportedGenesis | Finding {
   const source = imported ?? { kind: 'missing', message: 'spec.genesis.import has not been read.' };
   if (source.kind === 'missing') return waiting('genesis', reasons.GenesisSourceNotFound, source.message);

@@ -13,7 +13,6 @@ import {
 } from './genesis-validators.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
 
-/** The resolved genesis of a network, created or imported. */
 export interface KnownGenesis {
   readonly kind: 'known';
   /** Exact contents of genesis.json. */
@@ -87,9 +86,6 @@ function fixedGenesis(
     : resolved;
 }
 
-/**
- * Returns the genesis validators stored with any copy, or else those of a recomputed genesis with the same checksum.
- */
 function genesisValidatorsOf(
   { organizations }: Observation,
   { sha256 }: KnownGenesis,
@@ -274,7 +270,6 @@ function pending(finding: Finding): GenesisResolution {
   return { kind: 'pending', finding };
 }
 
-/** Builds the `data` of the genesis ConfigMap. */
 export function genesisData(genesis: KnownGenesis): Record<string, string> {
   const namedValidators = renderGenesisValidators(genesis.namedValidators);
   return {

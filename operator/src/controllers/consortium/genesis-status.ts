@@ -35,7 +35,6 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
 
 export const GENESIS_SOURCE = 'GenesisSourceMatches';
 
-/** Builds condition GenesisSourceMatches, which is present only while the source differs from the genesis in use. */
 export function genesisSourceMatches(observation: Observation, { genesis }: Decision): DomainCondition | undefined {
   const message = genesis.kind === 'known' ? sourceChange(observation, genesis.sha256) : undefined;
   return message === undefined
@@ -43,12 +42,10 @@ export function genesisSourceMatches(observation: Observation, { genesis }: Deci
     : { type: GENESIS_SOURCE, status: 'False', reason: reasons.GenesisSourceChanged, message };
 }
 
-/** Whether every unblocked namespace has a copy of the genesis. */
 export function isStored({ organizations }: Observation): boolean {
   return organizations.every(({ genesis }) => genesis !== undefined);
 }
 
-/** Builds `status.genesis`. */
 export function genesisRecord(observation: Observation, { genesis }: Decision): ConsortiumStatus['genesis'] {
   const { consortium, organizations } = observation;
   const previous = consortium.status?.genesis;
@@ -91,10 +88,7 @@ function foreignBlocks(observation: Observation): string | undefined {
 
 const SEVERITY = { Fatal: 0, Risky: 1, Safe: 2 } as const;
 
-/**
- * Sorts verdicts by severity and truncates them to the schema's limits. An imported genesis can have any number of
- * keys, of any length.
- */
+/** Truncates to the schema's limits, because an imported genesis can have any number of keys, of any length. */
 function verdictRecords(verdicts: readonly GenesisVerdict[]): GenesisVerdict[] {
   return [...verdicts]
     .sort((a, b) => SEVERITY[a.verdict] - SEVERITY[b.verdict])

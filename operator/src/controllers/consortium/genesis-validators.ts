@@ -17,16 +17,12 @@ export function validatorName({
   return `${organization}/${node}`;
 }
 
-/** Serializes `validators.json`, sorted by name. */
 export function renderGenesisValidators(validators: GenesisValidators | undefined): string | undefined {
   if (!validators) return undefined;
   return JSON.stringify(Object.fromEntries(Object.entries(validators).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
-/**
- * Parses `validators.json`. Returns undefined if it is malformed or absent, as for a genesis stored by an older version
- * or restored without it.
- */
+/** Returns undefined if `validators.json` is malformed or absent (stored by an older version, or not restored). */
 export function parseGenesisValidators(text: unknown): GenesisValidators | undefined {
   if (typeof text !== 'string') return undefined;
   try {

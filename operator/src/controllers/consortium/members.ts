@@ -13,8 +13,7 @@ import { hostedValidators, identityOf, type Observation, type ObservedNode } fro
 type Organization = Consortium['spec']['organizations'][number];
 
 /**
- * Builds the member directory.
- * @returns undefined while the key or address of a hosted validator is unknown. geth reads its peer list only at
+ * Returns undefined while the key or address of a hosted validator is unknown. geth reads its peer list only at
  * startup, so it must not get a partial list, and a missing Secret must not remove a validator.
  */
 export function memberDirectory(observation: Observation): MemberDirectory | undefined {
@@ -92,7 +91,7 @@ function hostedNode(node: ObservedNode): MemberNode | undefined {
   };
 }
 
-/** Builds a remote organization's entry. A validator's enode is listed once, even if `remote.enodes` repeats it. */
+/** A validator's enode is listed once, even if `remote.enodes` repeats it. */
 function remote(observation: Observation, organization: Organization): MemberOrganization {
   const { enodes = [], tesseraUrls = [], cidrs = [] } = organization.remote ?? {};
   const validators = observation.consortium.spec.validators.filter(

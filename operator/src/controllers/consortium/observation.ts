@@ -28,7 +28,6 @@ export interface ObservedNode {
   readonly key: SecretState<NodeIdentity>;
   /** Whether the node has a volume and so has run before. Checked only while a declared validator's key is absent. */
   readonly volume: boolean;
-  /** The node has a StatefulSet, so it may have started. */
   readonly statefulSet?: boolean | undefined;
   /** Cluster IP of Service `<node>-p2p`. */
   readonly clusterIP?: string | undefined;
@@ -58,7 +57,6 @@ export interface ObservedOrganization {
   readonly tesseraNodes: readonly TesseraNode[];
 }
 
-/** A CA's rotation state and the objects that have not caught up with it. */
 export interface ObservedRotation {
   readonly state: CaState;
   /** See `RotationView` for this field and the next. */
@@ -70,17 +68,14 @@ export interface CertManagerCa {
   readonly issuer: IssuerRef;
   /** PEM bundle; undefined until cert-manager has issued a first certificate. */
   readonly bundle?: string | undefined;
-  /** Reason why the bundle is unavailable. */
   readonly problem?: string | undefined;
 }
 
-/** Result of reading the source of an imported genesis. */
 export type ImportSource =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'missing'; readonly message: string }
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** Snapshot of all inputs to the decisions about a Consortium. */
 export interface Observation {
   readonly consortium: Consortium;
   readonly now: Date;
@@ -91,7 +86,6 @@ export interface Observation {
     readonly clusterDomain: string;
     readonly dns?: ClusterDns;
   };
-  /** See OperatorConfig.trustSpreadSeconds. */
   readonly trustSpreadSeconds: number;
   readonly operatorCa: OperatorCa;
   /** Namespace claims of all hosted organizations, including blocked ones. */
@@ -102,7 +96,6 @@ export interface Observation {
   readonly organizations: readonly ObservedOrganization[];
   /** Nodes in the namespaces of `organizations`: validators in the order of the spec, then others by name. */
   readonly nodes: readonly ObservedNode[];
-  /** Source named by `spec.genesis.import`. */
   readonly imported?: ImportSource | undefined;
   /** The member directory as last stored. */
   readonly stored?: MemberDirectory | undefined;
@@ -110,7 +103,6 @@ export interface Observation {
   readonly votes?: VoteState | undefined;
 }
 
-/** Lists the declared validators in unblocked hosted namespaces. */
 export function hostedValidators(observation: Observation): ObservedNode[] {
   return observation.nodes.filter((node) => node.declared);
 }

@@ -15,10 +15,7 @@ import { genesisData } from './genesis-source.ts';
 
 type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now'>;
 
-/**
- * Executes the planned steps. Keys, CAs and the genesis are only created, so an object that appeared in the meantime is
- * kept.
- */
+/** Keys, CAs and the genesis are only created, so an object that appeared in the meantime is kept. */
 export async function perform(deps: PerformDeps, consortium: Consortium, decision: Decision): Promise<void> {
   await Promise.all(decision.steps.map((step) => performStep(deps, consortium, decision, step)));
 }

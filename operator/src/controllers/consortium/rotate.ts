@@ -13,10 +13,7 @@ type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'
 /** Requeue delay while a rotation waits for other objects. Those are watched, so this is only a fallback. */
 const REQUEUE_MS = 30_000;
 
-/**
- * Advances each CA rotation by one step. A step updates the CA's Secret, which triggers the next reconcile.
- * @returns when to reconcile again
- */
+/** Advances each CA rotation by one step, whose Secret update triggers the next reconcile. Returns the requeue time. */
 export async function rotateCas(
   deps: RotateDeps,
   consortium: Consortium,

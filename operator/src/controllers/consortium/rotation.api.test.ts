@@ -33,15 +33,12 @@ const minute = 60_000;
 let client: KubeClient;
 let deps: ControllerDeps;
 const stop = new AbortController();
-/** Fake clock shared by all operator instances in this file. */
 let time = new Date('2026-03-01T12:00:00Z');
 const advanceClock = (ms: number) => {
   time = new Date(time.getTime() + ms);
 };
 
-/**
- * Starts operator dependencies without controllers, so that the tests drive each reconcile and can simulate a restart.
- */
+/** Starts no controllers, so that the tests drive each reconcile and can simulate an operator restart. */
 async function startProcess(): Promise<ControllerDeps> {
   const log = pino({ level: 'silent' });
   const own: ControllerDeps = {
@@ -77,7 +74,6 @@ const leaf = () =>
     usages: ['server', 'client'],
   });
 
-/** Reconciles once with up-to-date caches and returns the reason and message of CertificatesValid. */
 async function reconcileOnce(): Promise<string> {
   await cachesSynced();
   await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);

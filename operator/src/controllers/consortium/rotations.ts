@@ -15,7 +15,6 @@ export interface OrganizationRotation {
   readonly decision: RotationDecision;
 }
 
-/** Decides the next rotation step for each hosted organization with an operator-managed CA. */
 export function decideRotations(observation: Observation): OrganizationRotation[] {
   const { consortium, now, trustSpreadSeconds, organizations } = observation;
   const remoteNames = consortium.spec.organizations.filter(({ hosted }) => !hosted).map(({ name }) => name);
@@ -29,7 +28,6 @@ export function decideRotations(observation: Observation): OrganizationRotation[
   });
 }
 
-/** Describes the CA rotations in progress, per organization. Returns undefined if there are none. */
 export function rotationMessage(observation: Observation): string | undefined {
   const sentences = decideRotations(observation).flatMap((rotation) => sentence(observation, rotation) ?? []);
   return sentences.length > 0 ? sentences.join('; ') : undefined;

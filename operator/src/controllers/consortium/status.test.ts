@@ -27,7 +27,6 @@ beforeAll(async () => {
   shortPem = (await createCa({ commonName: 'demo', now, days: 30 })).certificatePem;
 });
 
-/** Observes a healthy network with its genesis stored. */
 function complete(of = consortium()): Observation {
   const base = observe(of);
   const genesis = resolveGenesis(base);

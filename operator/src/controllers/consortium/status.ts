@@ -37,12 +37,9 @@ const TRANSIENT_CONDITIONS: ReadonlySet<string> = new Set([
   GENESIS_SOURCE,
 ]);
 
-/** Maximum number of unready validators named in a message. */
 const MAX_NAMED = 4;
 
 /**
- * Builds the status of a Consortium.
- *
  * Records of keys, CAs and the genesis are kept while their objects are missing. They distinguish a lost object from
  * one that was never created.
  */
@@ -84,7 +81,7 @@ export function statusOf(
   };
 }
 
-/** Returns condition ValidatorsAgreed. The stored condition is kept until the validators have been queried again. */
+/** The stored condition is kept until the validators have been queried again. */
 export function validatorsAgreed({ consortium, votes }: Observation): DomainCondition | undefined {
   return votes ? votes.condition : getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
 }
@@ -99,20 +96,14 @@ function transitionRecord(
   return { ...(transitions ? { transitions } : {}), ...(chainConfiguration ? { chainConfiguration } : {}) };
 }
 
-/**
- * Builds the status after a failed reconcile: the previous records, and Ready=False with the error.
- * @returns undefined for transient errors: a conflict, or an overloaded or unreachable API server
- */
+/** Returns undefined for transient errors: a conflict, or an overloaded or unreachable API server. */
 export function statusOfFailure(consortium: Consortium, error: unknown, now: Date): ConsortiumStatus | undefined {
   const message = failureMessage(error);
   if (message === undefined) return undefined;
   return withReadiness(consortium, { kind: 'failing', reason: reasons.ReconcileFailed, message }, now);
 }
 
-/**
- * Builds the status of a suspended Consortium: the previous records and Ready=False. BreakGlass is still updated,
- * because emergencies expire during suspension.
- */
+/** BreakGlass is still updated, because emergencies expire during suspension. */
 export function statusOfSuspended(consortium: Consortium, now: Date, emergency?: DomainCondition): ConsortiumStatus {
   const recorded = consortium.status?.conditions;
   const conditions = emergency
@@ -134,9 +125,7 @@ function withReadiness(consortium: Consortium, verdict: Verdict, now: Date): Con
   return { ...consortium.status, ...readyFrom(previous, verdict, generation, now) };
 }
 
-/**
- * Returns the message for the status. An Invalid response can quote the submitted object, so only the request is named.
- */
+/** An Invalid response can quote the submitted object, so only the request is named. */
 function failureMessage(error: unknown): string | undefined {
   if (error instanceof KubeConnectionError) return undefined;
   if (!(error instanceof KubeApiError)) return error instanceof Error ? error.message : String(error);
@@ -146,7 +135,6 @@ function failureMessage(error: unknown): string | undefined {
     : undefined;
 }
 
-/** Computes the Ready verdict from the most important problem, if any. */
 export function verdictOf(observation: Observation, decision: Decision): Verdict {
   const finding = headline(decision.findings);
   if (finding) {
@@ -279,7 +267,6 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
   });
 }
 
-/** Lists the expiry of the operator's certificates and each organization's CA. Nodes report their own certificates. */
 function certificateRecords(observation: Observation): ConsortiumStatus['certificates'] {
   const { operator, operatorCa, organizations } = observation;
   const { client, caNotAfter } = operatorCa;

@@ -1,10 +1,7 @@
 import { bundle, stableTrustBundle, trustBundle } from '../../domain/pki/ca.ts';
 import type { Observation, ObservedOrganization } from './observation.ts';
 
-/**
- * Returns the PEM bundle that an organization's own pods trust, with the issuing CA first. Undefined while it has no
- * CA.
- */
+/** PEM bundle that an organization's own pods trust, with the issuing CA first. Undefined while it has no CA. */
 export function organizationBundle({ ca, rotation, managed }: ObservedOrganization): string | undefined {
   if (ca.kind !== 'present') return undefined;
   if (managed) return managed.bundle;

@@ -22,10 +22,7 @@ interface Target {
   readonly key: Key;
 }
 
-/**
- * Creates the controller that adds the no-prune marks of Argo CD and Flux to organizations' Namespaces, key Secrets and
- * PVCs. It never removes a mark.
- */
+/** Adds, and never removes, the no-prune marks of Argo CD and Flux on Namespaces, key Secrets and PVCs. */
 export function protectionController(deps: MarkDeps): Controller {
   /** Earliest time of each object's next read, in epoch milliseconds, by namespace. */
   const schedules = new Map<string, Map<string, number>>();
@@ -85,10 +82,7 @@ function targetsIn({ informers }: MarkDeps, namespace: string, consortium: strin
   ];
 }
 
-/**
- * Marks an object if its next read is due. A rejected write is logged and retried later, so it does not delay other
- * objects.
- */
+/** A rejected write is logged and retried later, so that it does not delay other objects. */
 async function markWhenDue(deps: MarkDeps, target: Target, schedule: Map<string, number>, log: Logger): Promise<void> {
   const { type, key } = target;
   const cached = deps.informers.of(type).get(key);

@@ -1,6 +1,5 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 
-/** Result of validating adopted chain data. */
 export type AdoptionVerdict =
   | { readonly kind: 'fits'; readonly genesisHash: string; readonly head: number; readonly message: string }
   /** Needs user action. The data was not modified. */
@@ -8,7 +7,6 @@ export type AdoptionVerdict =
   /** Another process has the data open. Resolves when that process exits. */
   | { readonly kind: 'used'; readonly message: string };
 
-/** Validation state of the data in `spec.adopt`. */
 export type Adoption =
   /** The data belongs to this network, as validated now or recorded in the status. */
   | { readonly kind: 'fits'; readonly record: NonNullable<NonNullable<QuorumNode['status']>['adoption']> }

@@ -7,8 +7,8 @@ import { applyWorkload } from './children.ts';
 import type { NodeObservation } from './observation.ts';
 
 /**
- * Returns the manifests written when the StatefulSet has generation `madeFrom`, the cached node has generation 1, and
- * the API server returns `live`.
+ * Returns the manifests written for a cached node of generation 1. `builtFrom` is the generation that its StatefulSet
+ * was built from, and `live` is the node on the API server.
  */
 async function written(
   madeFrom: number,

@@ -48,7 +48,7 @@ function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, man
   return deps.applier.apply(type, manifest, deps.informers.of(type).get({ name, namespace: namespace! }) ?? null);
 }
 
-/** Applies the Services, NetworkPolicy and PodDisruptionBudget, which a node gets even while it cannot start. */
+/** A node gets these objects even while it cannot start. */
 export async function applyBaseResources(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const frame = frameOf(observation);
   const { name, namespace, consortium, organization } = frame;
@@ -61,7 +61,6 @@ export async function applyBaseResources(deps: ChildDeps, observation: NodeObser
   ]);
 }
 
-/** Applies the Service for external peers, or deletes it when the node is no longer exposed that way. */
 async function applyExternalService(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const frame = frameOf(observation);
   const type = observation.node.spec.exposure?.type;
@@ -86,10 +85,7 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
   await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
 }
 
-/**
- * Creates the key of a node that is not a declared validator, unless the status already records an address.
- * @returns the identity, if a key was created
- */
+/** Returns the identity if a key was created. The Consortium controller creates the keys of declared validators. */
 export async function createNodeKey(deps: ChildDeps, observation: NodeObservation): Promise<NodeIdentity | undefined> {
   const { identity, node } = observation;
   // An adopted node must keep its existing key, which is its identity.
@@ -105,10 +101,7 @@ export async function createNodeKey(deps: ChildDeps, observation: NodeObservatio
   return created ? { address: key.address, publicKey: key.publicKey, nodeId: key.nodeId } : undefined;
 }
 
-/**
- * Issues or renews the gateway's certificate and the client certificates for Tessera.
- * @param keepsTemplate whether the next pod still uses the previous Tessera
- */
+/** @param keepsTemplate whether the next pod still uses the previous Tessera */
 export async function ensureCertificates(
   deps: ChildDeps,
   observation: NodeObservation,
@@ -184,7 +177,6 @@ export async function removeOldCertificates(
     await deps.client.delete(SECRETS, { namespace: namespace!, name: metadata.name }, { uid: metadata.uid! });
 }
 
-/** Builds the entries of ConfigMap `<node>-peers` that depend on the node's Tessera. */
 export function tesseraFiles({
   senders = {},
   heldFor,
@@ -195,10 +187,7 @@ export function tesseraFiles({
   };
 }
 
-/**
- * Applies ConfigMap `<node>-peers`.
- * @returns whether a running pod should reload it
- */
+/** Returns whether a running pod should reload the peer lists. */
 export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
   const { directory, identity, pod } = observation;
   if (!directory || !identity) return false;
@@ -217,7 +206,6 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
   return changed && pod !== undefined;
 }
 
-/** Applies the gateway's configuration Secret and the StatefulSet. */
 export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<StatefulSet> {
   const frame = frameOf(observation);
   const { statefulSet } = observation;
@@ -268,7 +256,6 @@ async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame): Promise<v
   await deps.applier.createOnly(PERSISTENTVOLUMECLAIMS, claim, live ?? null);
 }
 
-/** Reads the claim template of an existing StatefulSet, which is immutable. */
 function claimTemplate(statefulSet: StatefulSet | undefined): { size: string; storageClassName?: string } | undefined {
   const claim = statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec;
   const size = claim?.resources?.requests?.storage;

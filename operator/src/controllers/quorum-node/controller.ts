@@ -34,12 +34,7 @@ import { QuorumNodeReconciler } from './reconciler.ts';
 /** Reconciles run in parallel because each may wait for its node's gateway. */
 const CONCURRENCY = 16;
 
-/**
- * Creates the QuorumNode controller.
- * @param lock restart lock, shared with other controllers
- * @param removals shared lock for voting validators out
- * @param paired coordinates stops of a node and its Tessera
- */
+/** @param paired coordinates stops of a node and its Tessera */
 export function quorumNodeController(
   deps: ControllerDeps,
   lock?: ConsortiumLock,

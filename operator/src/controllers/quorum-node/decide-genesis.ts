@@ -1,5 +1,3 @@
-/** Policies that decide whether a node may start on its genesis and adopted data. */
-
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { getCondition } from '../../runtime/conditions.ts';

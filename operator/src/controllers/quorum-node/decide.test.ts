@@ -27,7 +27,6 @@ const member = (spec: object) => quorumNode({ role: 'Member', ...spec });
 const knownNode = { ...quorumNode(), status: { address: identities.alpha.address } };
 const withoutToken = { ...hsmSigner(), status: {} };
 
-/** Title, change to a healthy observation, expected kind, expected reason, and expected parts of the message. */
 type Case = [string, Partial<NodeObservation>, 'waiting' | 'stalled', string, string[]];
 
 const cases: Case[] = [

@@ -16,16 +16,12 @@ import { tesseraIn } from './tessera-connection.ts';
 export type { Finding, Policy };
 export { adoptedDataValid, genesisExists };
 
-/** Checks that the Consortium, organization, namespace and environment agree. */
 export const membershipHolds: Policy = ({ node, consortium }) => {
   const finding = membershipFinding(node, consortium);
   return finding && { ...finding, blocks: 'children' };
 };
 
-/**
- * Refuses `gcMode: Full` on a declared validator. The schema checks only the role, but the Consortium declares
- * validators by name.
- */
+/** The schema checks `gcMode: Full` only against the role, but the Consortium declares validators by name. */
 export const archivesAsValidator: Policy = (observation) => {
   const { role, environment, gcMode } = observation.node.spec;
   if (role === 'Validator' || environment === 'Development' || gcMode !== 'Full') return undefined;
@@ -37,7 +33,6 @@ export const archivesAsValidator: Policy = (observation) => {
   );
 };
 
-/** Refuses `rpc.tracing` on a declared validator, whatever its role. */
 const tracesAsMemberOnly: Policy = (observation) =>
   observation.node.spec.rpc.tracing?.enabled && isDeclaredValidator(observation)
     ? stalled(
@@ -83,10 +78,7 @@ export const keyValid: Policy = ({ node, keyProblem }) =>
     ? undefined
     : stalled(reasons.KeyInvalid, `Secret ${node.metadata.name}-nodekey: ${keyProblem}.`, 'template');
 
-/**
- * Reports a missing or swapped key. Skipped until the namespace is prepared, because the key cannot be read before
- * that.
- */
+/** Skipped until the namespace is prepared, because the key cannot be read before that. */
 export const keyNotLost: Policy = ({ node, consortium, cas, identity }) => {
   const known = node.status?.address;
   if (!consortium || !cas.organization || !known || identity?.address === known) return undefined;
@@ -233,7 +225,6 @@ const policies: readonly Policy[] = [
   genesisFinal,
 ];
 
-/** Runs all policies and returns their findings in order. */
 export function decide(observation: NodeObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
 }
@@ -255,7 +246,6 @@ export function requestedGenesis(observation: NodeObservation): string | undefin
   return requests ? genesis?.sha256 : node.status?.requestedGenesis;
 }
 
-/** Picks the finding to report: the first stalled one, or else the first. */
 export function headline(findings: readonly Finding[]): Finding | undefined {
   return findings.find((finding) => finding.kind === 'stalled') ?? findings[0];
 }

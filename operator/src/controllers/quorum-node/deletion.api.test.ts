@@ -32,7 +32,6 @@ const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` }
 const annotate = (value: string) =>
   client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': value } } });
 
-/** Waits until the node has its finalizer and address. */
 const guarded = () =>
   eventually(async () => {
     const node = await live();

@@ -31,25 +31,21 @@ export class Deletion {
   readonly #deps: ControllerDeps;
   readonly #lock: RemovalLock;
 
-  /** @param lock removal lock, shared with the validators controller */
   constructor(deps: ControllerDeps, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
   }
 
-  /** Adds the finalizer to a node that is or may become a validator. */
   async guard(node: QuorumNode): Promise<void> {
     const { finalizers = [] } = node.metadata;
     if (finalizers.includes(VOTE_OUT_FINALIZER) || !mayValidate(node, this.#consortium(node))) return;
     await this.#setFinalizers(node, [...finalizers, VOTE_OUT_FINALIZER]);
   }
 
-  /** Releases the removal lock of a node that no longer exists. */
   forget(id: string): void {
     this.#lock.release(id);
   }
 
-  /** Takes one removal step for a node that is being deleted. */
   async reconcile(node: QuorumNode, log: Logger): Promise<Outcome> {
     if (!node.metadata.finalizers?.includes(VOTE_OUT_FINALIZER)) return { kind: 'done' };
     const id = keyString(keyOf(node));
@@ -85,10 +81,7 @@ export class Deletion {
     return takeVote(this.#deps.gateways, { subject, goal: 'out', confirmed, voters, block }, log);
   }
 
-  /**
-   * Disconnects peers and deletes the key if requested. The finalizer goes last, so that an interrupted cleanup is
-   * repeated.
-   */
+  /** The finalizer is removed last, so that an interrupted cleanup is repeated. */
   async #release(node: QuorumNode, decision: Extract<Removal, { kind: 'release' }>, log: Logger): Promise<Outcome> {
     if (decision.reason !== reasons.RemovalWithoutVote) await this.#removePeer(node, log);
     if (decision.reason === reasons.RemovedWithoutVote) await this.#withdraw(node, log);
@@ -127,10 +120,6 @@ export class Deletion {
     await takeVote(this.#deps.gateways, { subject, goal: 'withdrawn', confirmed: false, voters }, log);
   }
 
-  /**
-   * Deletes the key and peer Service under `deletionPolicy: Delete`, unless the Consortium still declares the
-   * validator.
-   */
   async #destroyKey(node: QuorumNode, log: Logger): Promise<void> {
     if (node.spec.deletionPolicy !== 'Delete') return;
     const consortium = this.#consortium(node);
@@ -204,7 +193,6 @@ export class Deletion {
   }
 }
 
-/** Maps the lowercase address of each node in the member directory to its organization. */
 export function organizationsByAddress(deps: Pick<ControllerDeps, 'informers'>, node: QuorumNode): Map<string, string> {
   const key = { namespace: node.metadata.namespace!, name: objectNames.members(node.spec.consortiumRef.name) };
   const text = deps.informers.of(CONFIGMAPS).get(key)?.data?.[MEMBERS_KEY];

@@ -118,7 +118,10 @@ describe('a node exposed outside the cluster', () => {
     await enode(/@203\.0\.113\.9:30303/);
 
     await client.delete(SERVICES, { namespace, name: service });
-    await eventually(async () => (await get(SERVICES, service))?.spec.loadBalancerClass === 'example.com/b', 'class b');
+    await eventually(
+      async () => (await get(SERVICES, service))?.spec.loadBalancerClass === 'example.com/b',
+      'the Service has the new load balancer class',
+    );
     await eventually(async () => (await condition()) === undefined, 'the condition is removed');
   });
 

@@ -10,7 +10,6 @@ export interface Finding {
   readonly blocks: 'children' | 'template' | 'start';
 }
 
-/** One check. Returns undefined if it passes. */
 export type Policy = (observation: NodeObservation) => Finding | undefined;
 
 export const waiting = (reason: Reason, message: string, blocks: Finding['blocks'] = 'template'): Finding => ({

@@ -33,8 +33,7 @@ import { tesseraIn } from './tessera-connection.ts';
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
 /**
- * Reads all inputs of a node's reconcile from the caches. User-owned objects, such as JWK Set ConfigMaps, are read from
- * the API server.
+ * Reads from the caches, except for user-owned objects such as JWK Set ConfigMaps.
  * @param now.prepared whether the operator may read in the node's namespace; if not, only the caches are used
  */
 export async function gather(
@@ -111,7 +110,6 @@ function defaultSenders(
   return Object.fromEntries(entries);
 }
 
-/** Returns the oldest node in the namespace that references the signer. */
 function signerDatabaseNode({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
   const age = ({ metadata: { creationTimestamp, name } }: QuorumNode) => `${creationTimestamp} ${name}`;
   const [first] = informers
@@ -122,7 +120,6 @@ function signerDatabaseNode({ informers }: GatherDeps, { metadata }: QuorumNode,
   return first?.metadata.name;
 }
 
-/** Returns the name of the QuorumBackup that requests a cold copy of this node, if any. */
 export function copyRequest(
   { informers }: Pick<GatherDeps, 'informers'>,
   { metadata, spec }: QuorumNode,
@@ -135,11 +132,7 @@ export function copyRequest(
   return informers.of(QUORUMBACKUPS).list(metadata.namespace).find(requestsCopy)?.metadata.name;
 }
 
-/**
- * Returns the name of the ConfigMap with the current chain configuration, including transitions.
- * @returns undefined while declared transitions are undecided, because a node that had a transition cannot start
- * without one
- */
+/** Undefined while declared transitions are undecided: a node that had a transition cannot start without one. */
 function chainConfigMapName(consortium: Consortium | undefined, name: string): string | undefined {
   const given = consortium?.status?.chainConfiguration?.configMap;
   const undecided = given === undefined && (consortium?.spec.transitions?.length ?? 0) > 0;
@@ -147,8 +140,7 @@ function chainConfigMapName(consortium: Consortium | undefined, name: string): s
 }
 
 /**
- * Reads the node key, falling back to the API server before it counts as missing. A Secret from `kubectl create secret`
- * lacks the operator's labels and is not cached.
+ * Falls back to the API server: a Secret from `kubectl create secret` lacks the operator's labels and is not cached.
  */
 async function readNodeKey(
   deps: GatherDeps,

@@ -69,10 +69,7 @@ export class IntegrityWatch {
     return known;
   }
 
-  /**
-   * Compares the configuration that geth reports with the one its pod started with. Pending changes are left to the
-   * rollout.
-   */
+  /** Compares with the configuration that the pod started with. Pending changes are left to the rollout. */
   async #compare(
     { node, pod }: NodeObservation,
     target: GatewayTarget,
@@ -106,22 +103,17 @@ export class IntegrityWatch {
   }
 }
 
-/** Parses the number of chain reorganizations from geth's metrics. Returns undefined if the metric is absent. */
 export function reorganizationsIn(metrics: string): number | undefined {
   const count = /^chain_reorg_executes\s+(\d+)/m.exec(metrics)?.[1];
   return count === undefined ? undefined : Number(count);
 }
 
-/** Returns the name of the genesis ConfigMap that the pod mounts. */
 function genesisOf(pod: Pod | undefined): string | undefined {
   const volumes = pod?.spec?.volumes ?? [];
   return volumes.find(({ name }) => name === GENESIS_VOLUME)?.configMap?.name;
 }
 
-/**
- * Lists peers that stay connected without being in the directory. The grace period covers a leaving member, which is
- * unlisted just before it is disconnected.
- */
+/** The grace period covers a leaving member, which is unlisted just before it is disconnected. */
 function unknownPeers(
   { directory, gateway }: NodeObservation,
   since: Map<string, number>,
@@ -143,7 +135,7 @@ interface IntegrityCondition {
   readonly message: string;
 }
 
-/** Builds the integrity conditions. Unknown results are omitted, so their stored conditions stay unchanged. */
+/** Unknown results are omitted, so their stored conditions stay unchanged. */
 export function integrityConditions({
   differences,
   reorganizations,
@@ -190,7 +182,6 @@ export function integrityConditions({
   return conditions;
 }
 
-/** Selects the conditions that need an event: those that turned False, or are False with a new message. */
 export function newIntegrityFailures(
   before: readonly Condition[] | undefined,
   conditions: readonly IntegrityCondition[],

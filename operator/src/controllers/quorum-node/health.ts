@@ -31,7 +31,6 @@ export function rejectedBlocks(
   return `Peers offered blocks after block ${blockNumber}, and geth imported none. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
 }
 
-/** Lists the other nodes in the member directory. */
 export function expectedPeers(
   observation: Pick<NodeObservation, 'directory' | 'identity'>,
 ): { publicKey: string; enode: string; name: string }[] {

@@ -16,7 +16,6 @@ import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
 import type { Adoption } from './adoption-verdict.ts';
 
-/** Snapshot of all inputs to the decisions about one node. */
 export interface NodeObservation {
   readonly node: QuorumNode;
   readonly consortium?: Consortium | undefined;
@@ -35,18 +34,14 @@ export interface NodeObservation {
   readonly directory?: MemberDirectory | undefined;
   /** PEM bundles of the organization's and the operator's CAs, read from the organization's namespace. */
   readonly cas: { readonly organization?: string | undefined; readonly operator?: string | undefined };
-  /** Certificates ensured in this reconcile. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
-  /** Reason why the certificates could not be issued. */
   readonly certificateProblem?: string | undefined;
   readonly adoption?: Adoption | undefined;
   readonly identity?: NodeIdentity | undefined;
-  /** Reason why the key Secret does not hold a valid node key. */
   readonly keyProblem?: string | undefined;
   /** Whether the key has a byte order mark or whitespace that geth would reject. */
   readonly keyNeedsCleaning?: boolean | undefined;
   readonly peerService?: Service | undefined;
-  /** The Service for peers outside the cluster. */
   readonly externalService?: Service | undefined;
   readonly signer?: HsmSigner | undefined;
   /** Name of the oldest node with this signer, whose volume holds an embedded signer database. */
@@ -75,7 +70,6 @@ export interface NodeObservation {
   readonly lastStop?: LastStop | undefined;
   /** The other nodes of the consortium in this cluster. */
   readonly others: readonly OtherNode[];
-  /** Gateways of the organization's other nodes. */
   readonly gateways?: readonly OtherGateway[] | undefined;
 }
 
@@ -93,7 +87,6 @@ export function waitsForTurn({ kept }: Pick<NodeObservation, 'kept'>): boolean {
   return kept !== undefined && kept.failed === undefined;
 }
 
-/** Whether `spec.validators` lists the node, in which case the Consortium controller creates its key. */
 export function isDeclaredValidator(observation: Pick<NodeObservation, 'node' | 'consortium'>): boolean {
   const { node, consortium } = observation;
   return (consortium?.spec.validators ?? []).some(
@@ -108,14 +101,13 @@ export function inPodSigner(observation: Pick<NodeObservation, 'node' | 'signer'
   return signer?.spec.placement === 'Deployment' ? undefined : node.spec.signerRef.name;
 }
 
-/** Returns geth's image: `spec.image`, or in Development the operator's default. */
 export function gethImage({ node, operator }: NodeObservation): string | undefined {
   return node.spec.image ?? (node.spec.environment === 'Development' ? operator.defaultQuorumImage : undefined);
 }
 
 export type LastStop = NonNullable<QuorumNodeStatus['lastStop']>;
 
-/** Results of a node's integrity checks. A field is absent while unknown. */
+/** A field is absent while unknown. */
 export interface Integrity {
   /** Settings in which the running chain configuration differs from the genesis. */
   readonly differences?: readonly string[] | undefined;

@@ -17,10 +17,8 @@ import { externalEndpoint } from './exposure.ts';
 import { gethImage, inPodSigner, type NodeObservation } from './observation.ts';
 import { certificateSecretOf, tesseraEndpointOf, tesserasInUse } from './tessera-connection.ts';
 
-/** Names the PVC that holds the signer's embedded database on a node. */
 export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;
 
-/** Builds the `NodeFrame`: the name, owner and label values common to a node's manifests. */
 export function frameOf(observation: Pick<NodeObservation, 'node' | 'signer'>): NodeFrame {
   const { node } = observation;
   return {
@@ -52,7 +50,6 @@ export function accessOf(observation: NodeObservation): NodeAccess {
   };
 }
 
-/** Collects the source ranges and peer endpoints of members outside this cluster. */
 function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefined): NodeAccess['remote'] {
   const remote = spec.organizations.flatMap((organization) => organization.remote ?? []);
   // Validators removed from the spec remain peers until they are voted out.
@@ -71,7 +68,7 @@ function remoteMembers({ spec }: Consortium, directory: MemberDirectory | undefi
   return { cidrs: [...new Set([...remote, ...leaving].flatMap(({ cidrs }) => cidrs))].sort(), peers };
 }
 
-/** Plans the contents of `door.json`. No finding may block the template. */
+/** Plans `door.json`. Call only when no finding blocks the template. */
 export function gatewayPlanOf(observation: NodeObservation): GatewayPlan {
   const { node, genesis, signer, earlierConfigurations: earlier = [] } = observation;
   if (!genesis) throw new Error('the genesis is unknown');
@@ -95,7 +92,7 @@ export function gatewayPlanOf(observation: NodeObservation): GatewayPlan {
   };
 }
 
-/** Plans the node's pod. No finding may block the template. */
+/** Call only when no finding blocks the template. */
 export function podPlanOf(observation: NodeObservation, gatewayConfigSecret: string): PodPlan {
   const { node, genesis, operator } = observation;
   const image = gethImage(observation);

@@ -89,10 +89,7 @@ function createTessera(name: string) {
   return client.create(TESSERANODES, testMember(consortium, 'TesseraNode', name, { keys, database: { embedded: {} } }));
 }
 
-/**
- * Stands in for the TesseraNode controller: creates the client CA and marks the TesseraNode Ready.
- * @returns the CA certificate, PEM
- */
+/** Stands in for the TesseraNode controller. Returns the PEM certificate of the client CA that it creates. */
 async function markTesseraReady(name: string): Promise<string> {
   const { certificatePem, keyPem } = await createCa({ commonName: `${name} nodes`, now: new Date(), days: 1 });
   await client.create(SECRETS, {
@@ -119,7 +116,6 @@ async function recordedWrites(): Promise<string[]> {
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
 }
 
-/** Waits for two seconds without writes. */
 async function quiet(): Promise<number> {
   for (let last = -1, attempt = 0; attempt < 15; attempt++) {
     const { length } = await recordedWrites();
@@ -244,7 +240,7 @@ describe('pods', () => {
     expect(dnsNames).toContain(`alpha-validator.${namespace}.svc.corp.example`);
   });
 
-  it.each(['alpha-validator', 'alpha-member'])('of %s are admitted under Pod Security restricted', async (name) => {
+  it.each(['alpha-validator', 'alpha-member'])('Pod Security restricted admits the pod of %s', async (name) => {
     const enforced = (await client.get(NAMESPACES, { name: namespace }))!.metadata.labels;
     expect(enforced?.['pod-security.kubernetes.io/enforce']).toBe('restricted');
     // No controller-manager runs here to create the default ServiceAccount.
@@ -259,8 +255,8 @@ describe('pods', () => {
   });
 });
 
-describe('a child that is edited or deleted manually', () => {
-  it('is restored', async () => {
+describe('a manually edited or deleted child', () => {
+  it('is restored by the operator', async () => {
     // A forged generation annotation must not prevent the restore.
     const metadata = { annotations: { [GENERATION_ANNOTATION]: '99' } };
     await client.patch(STATEFULSETS, { namespace, name: 'alpha-validator' }, { metadata, spec: { replicas: 0 } });
@@ -294,7 +290,6 @@ async function revision(updateRevision: string, name = 'alpha-validator'): Promi
   await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
 }
 
-/** Creates a pod from the node's template and marks it as serving. */
 async function runPod(name: string, updateRevision: string): Promise<Pod> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };

@@ -49,7 +49,6 @@ import { SUSPENDED, status, suspendedStatus, verdict } from './status.ts';
 import { TesseraHold } from './tessera-hold.ts';
 import { ValidatorMembership, voteRequeueSeconds } from './validator-membership.ts';
 
-/** Requeue delays by state, in seconds. */
 const REQUEUE_SECONDS = { ready: 30, notReady: 10, starting: 2, stopping: 1, turn: 5, missingKeys: 2 } as const;
 /** Age up to which a pod counts as starting. */
 const STARTING_MS = 120_000;
@@ -66,9 +65,6 @@ const DATA_REASONS: ReadonlySet<string> = new Set([
 /** Pod annotation that is updated to make the kubelet refresh the mounted peer lists immediately. */
 const PEERS_ANNOTATION = 'quorum-operator.io/peers';
 
-/**
- * Reconciles one node: gathers inputs, decides, applies children, restarts the pod in its turn and writes the status.
- */
 export class QuorumNodeReconciler {
   readonly #deps: ControllerDeps;
   readonly #gateways: GatewayWatch;
@@ -243,9 +239,7 @@ export class QuorumNodeReconciler {
     return { observation, findings, renewSeconds };
   }
 
-  /**
-   * Annotates the pod. The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes.
-   */
+  /** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
   async #refreshPeerMount(observation: NodeObservation, log: Logger): Promise<void> {
     const { pod, directory } = observation;
     const { name, namespace } = pod!.metadata;
@@ -257,7 +251,6 @@ export class QuorumNodeReconciler {
     }
   }
 
-  /** Queries the node's gateway, if its container is running. */
   async #readGateway(node: QuorumNode, maxAgeMs?: number): Promise<GatewayReading | undefined> {
     const { name, namespace } = node.metadata;
     const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
@@ -289,7 +282,6 @@ export class QuorumNodeReconciler {
     return { ...observation, gateway: await this.#readGateway(node, 0) };
   }
 
-  /** Writes the status and emits events for what changed. */
   async #writeStatus(
     observation: NodeObservation,
     { result, serves }: { readonly result: Verdict; readonly serves: Verdict },
@@ -319,7 +311,6 @@ export class QuorumNodeReconciler {
     }
   }
 
-  /** Deletes the configurations and certificates that a serving node no longer uses. */
   async #removeUnused(observation: NodeObservation): Promise<void> {
     const { name, namespace } = observation.node.metadata;
     await removeOldConfigurations(this.#deps, {

@@ -2,15 +2,12 @@ import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { type Decision, SMALLEST_TOLERANT_SET } from '../../domain/voting/decide.ts';
 import { progressText } from '../../domain/voting/messages.ts';
 
-/**
- * Annotation that confirms a removal. The node's name allows a set below four validators, and `force` skips the vote.
- */
+/** The node's name as value allows a set below four validators, and `force` skips the vote. */
 export const CONFIRM_REMOVAL_ANNOTATION = 'quorum-operator.io/confirm-removal';
 const FORCE = 'force';
 
 export type Confirmation = 'none' | 'below-four' | 'without-vote';
 
-/** Parses the node's confirm-removal annotation. Another node's name counts as no confirmation. */
 export function confirmationOf(node: {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
 }): Confirmation {
@@ -29,7 +26,6 @@ export interface RemovalInput {
   readonly confirmation: Confirmation;
   /** State of the vote. Absent if the validators were not queried. */
   readonly ballot?: Decision | undefined;
-  /** Whether another removal in this consortium holds the lock. */
   readonly lockedOut: boolean;
   /** Organization of each known validator, by lowercase address. */
   readonly organizations: ReadonlyMap<string, string>;
@@ -38,10 +34,8 @@ export interface RemovalInput {
 export type Removal =
   /** The finalizer may be removed. */
   | { readonly kind: 'release'; readonly reason: Reason; readonly message: string; readonly warning: boolean }
-  /** `stalled` needs user action. */
   | { readonly kind: 'wait' | 'stalled'; readonly reason: Reason; readonly message: string };
 
-/** Decides the removals that need no vote. Returns undefined if the validators must vote. */
 export function removalWithoutVote(
   input: Pick<RemovalInput, 'consortiumLives' | 'ran' | 'confirmation'>,
 ): Extract<Removal, { kind: 'release' }> | undefined {
@@ -68,7 +62,6 @@ export function removalWithoutVote(
   return undefined;
 }
 
-/** Decides whether a deleted validator may be released, or what it waits for. */
 export function removal(input: RemovalInput): Removal {
   const { ballot } = input;
   const without = removalWithoutVote(input);

@@ -22,7 +22,6 @@ import { startedAt } from './rollout/stops.ts';
 /** Minimum interval between updates of `status.lastBlock`. Fast-changing values belong in metrics. */
 export const LAST_BLOCK_SECONDS = 60;
 
-/** geth's exit code when Tessera is unreachable. */
 const TESSERA_LOST = 112;
 
 export const SUSPENDED: Verdict = {
@@ -31,13 +30,11 @@ export const SUSPENDED: Verdict = {
   message: 'Reconciliation is paused because spec.suspend is true. The node keeps running. Remove the field to resume.',
 };
 
-/** Builds the status of a suspended node: the previous fields, and Ready=False with reason Suspended. */
 export function suspendedStatus(node: QuorumNode, now: Date): QuorumNodeStatus {
   const previous = { ...node.status, conditions: node.status?.conditions ?? [] };
   return { ...node.status, ...readyFrom(previous, SUSPENDED, node.metadata.generation ?? 0, now) };
 }
 
-/** Computes the node's Ready verdict, following kstatus conventions. */
 export function verdict(observation: NodeObservation, findings: readonly Finding[], rollout: Rollout): Verdict {
   const first = headline(findings);
   if (first) {
@@ -172,7 +169,6 @@ function serving({ node, gateway }: NodeObservation): Verdict {
 }
 
 /**
- * Builds the status of a node.
  * @param serves the verdict without the vote, so that a node waiting to be voted in still completes its rollout
  * @param rejected whether the API server rejected a write for the node
  */
@@ -233,7 +229,7 @@ export function status(
   };
 }
 
-/** Builds `status.adoption`. It is dropped while the data is validated again against a corrected genesis. */
+/** The record is dropped while the data is validated again against a corrected genesis. */
 function adoptionRecord({ node, adoption }: NodeObservation): QuorumNodeStatus['adoption'] {
   if (!adoption) return node.status?.adoption;
   return adoption.kind === 'fits' ? adoption.record : undefined;
@@ -244,9 +240,7 @@ function configHash({ node, integrity }: NodeObservation): string | undefined {
   return integrity?.differences === undefined ? node.status?.configHash : integrity.configHash;
 }
 
-/**
- * Builds condition CertificatesValid. It is absent until the namespace is prepared and the certificates are checked.
- */
+/** Absent until the namespace is prepared and the certificates are checked. */
 function certificateCondition({ node, certificates, certificateProblem }: NodeObservation, now: Date): Domain[] {
   const known = node.status?.certificates;
   if (!certificates && !certificateProblem && !known) return [];
@@ -254,8 +248,8 @@ function certificateCondition({ node, certificates, certificateProblem }: NodeOb
 }
 
 /**
- * Builds `status.lastBlock`. While blocks arrive, it is updated once a minute or when readiness changes. For a syncing
- * or halted node it is always current, so that users can compare heights.
+ * While blocks arrive, updated once a minute or when readiness changes. For a syncing or halted node it is always
+ * current, so that users can compare heights.
  */
 function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStatus['lastBlock'] {
   const { node, gateway } = observation;
@@ -271,7 +265,6 @@ function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStat
   };
 }
 
-/** Builds condition DataAdopted for a node with `spec.adopt`. */
 function dataCondition({ adoption }: NodeObservation): Domain[] {
   if (!adoption) return [];
   const type = 'DataAdopted';

@@ -43,7 +43,6 @@ it("ignores another organization's Tessera in the node's pod spec", () => {
   expect(accessOf(observation).tesseras).toEqual([{ name: 'new', namespace }]);
 });
 
-/** Fakes the Secrets of a namespace that has the named Tesseras. */
 async function secretsOf(...tesseras: string[]) {
   const secrets = new Map<string, Secret>();
   const cas = new Map<string, string>();

@@ -6,16 +6,12 @@ import { shortHash } from '../../domain/workload/hash.ts';
 import { organizationOf, tesseraNamespaceOf } from '../../domain/workload/membership.ts';
 import type { NodeObservation } from './observation.ts';
 
-/** Returns the name and Q2T URL of the node's TesseraNode. */
 export function tesseraEndpointOf(node: QuorumNode): { name: string; url: string } | undefined {
   const tessera = tesseraOf(node);
   return tessera && { name: tessera.name, url: `https://${tessera.name}.${tessera.namespace}.svc:${ports.tesseraQ2T}` };
 }
 
-/**
- * Returns the TesseraNode that a pod or template of the node uses. Another organization's Tessera is ignored, because
- * the node would otherwise get a certificate that reads its payloads.
- */
+/** Ignores another organization's Tessera, or the node would get a certificate that reads its payloads. */
 export function tesseraIn(
   pods: PodTemplateSpec | undefined,
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
@@ -25,12 +21,10 @@ export function tesseraIn(
   return tessera && places.includes(tessera.namespace) ? tessera : undefined;
 }
 
-/** Lists the Tesseras that the node must reach: the one in its spec, and any that its pod or template still uses. */
 export function tesserasInUse(observation: NodeObservation): TesseraRef[] {
   return distinct([tesseraOf(observation.node), ...deployedTesseras(observation)]);
 }
 
-/** Lists the Tesseras in the node's pod and template. */
 export function deployedTesseras(observation: NodeObservation): TesseraRef[] {
   return distinct(podAndTemplate(observation).map((pods) => tesseraIn(pods, observation)));
 }
@@ -40,7 +34,6 @@ function distinct(tesseras: readonly (TesseraRef | undefined)[]): TesseraRef[] {
   return all.filter((one, index) => all.findIndex((other) => isSameTessera(one, other)) === index);
 }
 
-/** Returns the node's template and pod, where they exist. */
 function podAndTemplate({ statefulSet, pod }: Pick<NodeObservation, 'statefulSet' | 'pod'>): PodTemplateSpec[] {
   return [statefulSet?.spec?.template, pod].filter((pods) => pods !== undefined);
 }

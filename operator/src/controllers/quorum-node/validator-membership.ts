@@ -13,9 +13,7 @@ import { getCondition, type Verdict } from '../../runtime/conditions.ts';
 import { organizationsByAddress } from './deletion.ts';
 import { isDeclaredValidator, type NodeObservation } from './observation.ts';
 
-/**
- * Returns the requeue delay during a vote, in seconds. A confirmation changes the node and triggers a reconcile anyway.
- */
+/** A confirmation changes the node and triggers a reconcile, so a stalled vote is polled less often. */
 export function voteRequeueSeconds({ kind }: Verdict): number {
   return kind === 'stalled' ? 15 : 3;
 }
@@ -28,7 +26,6 @@ const UNDER_WAY: readonly string[] = [
   reasons.JoiningNeedsConfirmation,
 ];
 
-/** Returns the vote needed to match the spec for a serving node, or undefined if there is none. */
 export function membershipGoal(
   observation: Pick<NodeObservation, 'node' | 'consortium' | 'gateway'>,
 ): Ballot['goal'] | undefined {
@@ -42,7 +39,6 @@ export function membershipGoal(
   return underWay ? 'withdrawn' : undefined;
 }
 
-/** Converts the state of a vote to the node's Ready verdict. Returns undefined once the vote is done. */
 export function membershipVerdict(
   decision: Decision,
   goal: Ballot['goal'],

@@ -1,7 +1,6 @@
-/** Parses the report that the script in script.ts writes as its termination message. */
 import { gunzipSync } from 'node:zlib';
 
-/** The adoption Job's findings about a volume. */
+/** The adoption Job's findings about a volume, from the termination message that script.ts writes. */
 export interface DataReport {
   /**
    * `read`: the data has the declared block 0. `other`: it has a different one. `used`: a process has it open. `raft`:
@@ -23,7 +22,7 @@ export interface DataReport {
 
 const STATES = new Set(['read', 'other', 'empty', 'used', 'unreadable', 'invalid', 'raft']);
 
-/** Parses the Job's report. Returns undefined if the container exited before it wrote a state. */
+/** Returns undefined if the container exited before it wrote a state. */
 export function parseReport(text: string): DataReport | undefined {
   const fields = new Map(
     text.split('\n').flatMap((line) => {

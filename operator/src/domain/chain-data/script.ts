@@ -9,10 +9,7 @@ export const adoptionPaths = {
 
 const ascii = (text: string) => Buffer.from(text).toString('hex');
 
-/**
- * Database key of the canonical hash of block 0: 'h', the 8-byte number, 'n'. It remains when old blocks move to the
- * freezer.
- */
+/** Database key of block 0's canonical hash: 'h', the 8-byte number, 'n'. It stays when blocks move to the freezer. */
 export const HASH_OF_BLOCK_0 = `0x${ascii('h')}${'00'.repeat(8)}${ascii('n')}`;
 const CONFIG_PREFIX = `0x${ascii('ethereum-config-')}`;
 /** Database key of the head block's hash. */
@@ -20,7 +17,6 @@ export const LAST_BLOCK = `0x${ascii('LastBlock')}`;
 /** Key prefix that, followed by a block hash, gives that block's number. */
 export const NUMBER_PREFIX = `0x${ascii('H')}`;
 
-/** Shell function that appends a line to the report. */
 export const REPORT_LINE_FUNCTION = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
 
 /** A termination message holds 4096 bytes. The other lines of a report take less than 300. */

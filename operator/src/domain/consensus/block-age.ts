@@ -1,5 +1,3 @@
-/** Limits on the age of a node's last block. */
-
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { SettingsFrom } from './import-settings.ts';

@@ -4,9 +4,8 @@ import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 
 /**
- * Lists the chain configurations that preceded `given`, as `<SHA-256>/<configHash>`. A signer's database is bound to
+ * Lists the chain configurations before the current one, as `<SHA-256>/<configHash>`. A signer's database is bound to
  * the configuration that it first ran with, and must still match after a transition.
- * @param configMaps the operator's ConfigMaps in the namespace
  */
 export function earlierConfigurations(consortium: string, given: string, configMaps: readonly ConfigMap[]): string[] {
   const first = objectNames.genesis(consortium);

@@ -50,7 +50,6 @@ function configure(genesis: string, forks: readonly Fork[]): ChainConfiguration 
   return { text, sha256: sha256Hex(text), configHash: configHash(plain(forked)) };
 }
 
-/** Lists the block numbers of the transitions in a genesis.json. */
 export function forkBlocks(genesis: string): number[] {
   return transitionsIn(genesis).flatMap((one) => (isObject(one) ? (number(member(one, 'block')) ?? []) : []));
 }
@@ -80,12 +79,10 @@ function keepNumber(_key: string, value: unknown, { source }: Source = {}): unkn
 
 const plain = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json;
 
-/** Serializes a transition's settings canonically, for comparison. */
 export function forkKey(fork: Fork): string {
   return canonicalJson({ ...transitionOf(fork) });
 }
 
-/** Returns the `forkKey` of each transition in a genesis.json, or none if the text is not valid JSON. */
 export function forkKeys(genesis: string): string[] {
   try {
     return transitionsIn(genesis).map((transition) => canonicalJson(transition));

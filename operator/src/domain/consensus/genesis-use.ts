@@ -1,8 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 
-/**
- * Whether the genesis is an import that no node has started on. It can still be replaced, so no pod may depend on it.
- */
+/** Whether the genesis is an import that no node has started on. It can still be replaced, so no pod may use it. */
 export function isProvisional({ spec, status }: Pick<Consortium, 'spec' | 'status'>): boolean {
   return spec.genesis?.import !== undefined && !status?.genesis?.inUse && status?.genesis?.hash === undefined;
 }

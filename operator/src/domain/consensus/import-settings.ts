@@ -7,7 +7,6 @@ import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.t
 
 export type { SettingsFrom };
 
-/** Lists the consensus settings of a chain configuration at block 0 and at each block where they change. */
 export function consensusSettings(config: JsonObject, flags?: TimingFlags): SettingsFrom[] {
   return [...effectiveConfiguration(config, flags).consensus];
 }

@@ -117,7 +117,7 @@ describe('quorum', () => {
     [6, 1, 4],
     [7, 2, 5],
     [10, 3, 7],
-  ])('of %i validators tolerates %i faults and needs %i votes', (n, f, q) => {
+  ])('a set of %i validators tolerates %i faults and needs %i votes', (n, f, q) => {
     expect([faultTolerance(n), quorumSize(n)]).toEqual([f, q]);
   });
 });

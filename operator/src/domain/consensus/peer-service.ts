@@ -3,7 +3,6 @@ import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { childLabels, selectorLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 
-/** Identifies the node of a peer Service. */
 export interface PeerServiceNode {
   readonly node: string;
   readonly namespace: string;

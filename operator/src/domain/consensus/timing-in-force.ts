@@ -10,7 +10,6 @@ interface Timing {
   readonly emptyBlockPeriodSeconds?: number | undefined;
 }
 
-/** Settings that apply from a block on, from the genesis or a transition. */
 type Step = Timing & { readonly block: number; readonly algorithm?: string | undefined };
 
 /**

@@ -5,12 +5,10 @@ import { reasons } from '../reasons/consortium.ts';
 /** Warning period before an attestation or document expires, to leave time for a new review and signature. */
 const WARNING_MS = 30 * 86_400_000;
 const DAY_MS = 86_400_000;
-/** Maximum number of attestations named in a message. */
 const MAX_NAMED = 4;
 
 export const ATTESTATIONS = 'AttestationsCurrent';
 
-/** Expiry of an attestation or document. */
 export interface AttestationEnd {
   /** ID of the control that depends on it. */
   readonly control: string;
@@ -22,7 +20,6 @@ export interface AttestationEnd {
 
 type Attesting = Pick<Partial<Consortium['spec']>, 'attestations' | 'documents'>;
 
-/** Lists the expiry of every attestation, and of every document that has one. */
 export function attestationEnds({ attestations = [], documents = {} }: Attesting): AttestationEnd[] {
   const dated = [
     ...attestations.map(({ control, subject = '', expires }) => ({ control, subject, expires })),
@@ -38,10 +35,7 @@ export function attestationEnds({ attestations = [], documents = {} }: Attesting
   });
 }
 
-/**
- * Builds condition AttestationsCurrent. Returns undefined without attestations, which the checklist reports per
- * control.
- */
+/** Returns undefined without attestations, which the checklist reports per control. */
 export function attestationsCurrent({ spec }: Consortium, now: Date): DomainCondition | undefined {
   const all = attestationEnds(spec).sort((a, b) => a.end.getTime() - b.end.getTime());
   if (all.length === 0) return undefined;

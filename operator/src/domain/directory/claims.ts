@@ -5,21 +5,15 @@ import { type Finding, reasons, stalled, waiting } from '../reasons/consortium.t
 
 type Organization = Consortium['spec']['organizations'][number];
 
-/** A hosted organization's claim on one namespace. */
 export interface Claim {
   readonly organization: Organization;
   readonly namespace: string;
-  /** Whether this is the organization's separate Tessera namespace. */
   readonly isTesseraNamespace: boolean;
-  /**
-   * `create`: the namespace does not exist. `ours`: it belongs to this organization. `blocked`: it must not be used,
-   * see `finding`.
-   */
+  /** `create`: does not exist. `ours`: belongs to this organization. `blocked`: must not be used, see `finding`. */
   readonly state: 'create' | 'ours' | 'blocked';
   readonly finding?: Finding | undefined;
 }
 
-/** Returns a hosted organization's namespace, by default `<consortium>-<organization>`. */
 export function organizationNamespace(
   consortium: Pick<Consortium, 'metadata'>,
   organization: Pick<Organization, 'name' | 'namespace'>,
@@ -32,8 +26,6 @@ export function hostedOrganizations(consortium: Consortium): Organization[] {
 }
 
 /**
- * Decides which namespaces the Consortium may use.
- *
  * A namespace belongs to one organization of one Consortium. An existing one must carry the consortium and organization
  * labels, so that naming it in a Consortium is not enough to take it over. If two Consortiums claim an unlabeled
  * namespace, the older one wins.

@@ -2,7 +2,6 @@ import { memoize } from '@quorum-operator/common/base/memoize.ts';
 import { canonicalJson, type Json } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 
-/** A node's entry in the member directory. */
 export interface MemberNode {
   /** Name of the QuorumNode. A remote node is named `remote-` plus the first 12 digits of its node ID. */
   readonly name: string;
@@ -17,13 +16,10 @@ export interface MemberNode {
   readonly enode: string;
   /** Whether the spec declares the node as a validator. */
   readonly validator: boolean;
-  /**
-   * Set for a former declared validator that may still be in the validator set. It stays a peer until it is voted out.
-   */
+  /** A former declared validator that may still be in the validator set. It stays a peer until it is voted out. */
   readonly leaving?: true | undefined;
 }
 
-/** A Tessera's entry in the member directory. */
 export interface MemberTessera {
   /** Name of the TesseraNode, or the host name of a remote Tessera. */
   readonly name: string;
@@ -46,10 +42,7 @@ export interface MemberOrganization {
   readonly cidrs: readonly string[];
 }
 
-/**
- * The network's members and their addresses. Stored as `members.json` in ConfigMap `<consortium>-members` of each
- * organization's namespace.
- */
+/** Stored as `members.json` in ConfigMap `<consortium>-members` of each organization's namespace. */
 export interface MemberDirectory {
   readonly consortium: string;
   readonly chainId: number;
@@ -58,7 +51,6 @@ export interface MemberDirectory {
 
 export const MEMBERS_KEY = 'members.json';
 
-/** Sorts a directory canonically: organizations, nodes and Tesseras by name, and other lists by value. */
 export function sortDirectory(directory: MemberDirectory): MemberDirectory {
   return {
     consortium: directory.consortium,
@@ -82,10 +74,7 @@ export function renderDirectory(directory: MemberDirectory): string {
   return canonicalJson(sortDirectory(directory) as unknown as Json);
 }
 
-/**
- * Parses `members.json`. Memoized, because every node's reconcile reads the same text.
- * @throws Error if the text is not a directory, which means that the operator did not write it
- */
+/** Memoized, because every node's reconcile reads the same text. Throws if the text is not a directory. */
 export const parseDirectory: (text: string) => MemberDirectory = memoize(readDirectory, 64);
 
 function readDirectory(text: string): MemberDirectory {
@@ -98,10 +87,7 @@ function readDirectory(text: string): MemberDirectory {
   return value;
 }
 
-/**
- * Parses the first valid copy among the `<consortium>-members` ConfigMaps. The copies are identical, and the Consortium
- * controller rewrites a corrupted one.
- */
+/** Parses the first valid copy. The copies are identical, and the Consortium controller rewrites a corrupted one. */
 export function storedDirectory(configMaps: readonly (ConfigMap | undefined)[]): MemberDirectory | undefined {
   for (const configMap of configMaps) {
     const text = configMap?.data?.[MEMBERS_KEY];
@@ -115,7 +101,6 @@ export function storedDirectory(configMaps: readonly (ConfigMap | undefined)[]):
   return undefined;
 }
 
-/** Lists the nodes of all organizations, in directory order. */
 export function allNodes(directory: MemberDirectory): readonly (MemberNode & { readonly organization: string })[] {
   const known = nodesOf.get(directory);
   if (known) return known;

@@ -7,10 +7,7 @@ import { childLabels } from '../workload/labels.ts';
 import { manifest } from '../workload/manifest.ts';
 import type { OrganizationScope } from '../workload/organization-labels.ts';
 
-/**
- * Builds Secret `<node>-nodekey`, the node's identity. It cannot be regenerated, so it is created once, never
- * overwritten and has no owner.
- */
+/** A node key cannot be regenerated, so its Secret is created once, is never overwritten and has no owner. */
 export function nodeKeySecret(place: OrganizationScope & { readonly node: string }, key: NodeKey): Secret {
   const { node, namespace, consortium, organization } = place;
   return manifest(

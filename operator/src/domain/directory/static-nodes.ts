@@ -3,7 +3,6 @@ import { allNodes, type MemberDirectory } from './directory.ts';
 /**
  * Renders `static-nodes.json`, the enode URLs that a node dials and redials. geth reads it only at startup, so later
  * nodes must dial in or be added through the gateway.
- * @param self the node that gets the file, which is left out
  */
 export function staticNodes(directory: MemberDirectory, self: { readonly publicKey: string }): string {
   const others = allNodes(directory).filter((node) => node.publicKey !== self.publicKey);
@@ -26,9 +25,7 @@ export function permissionedNodes(directory: MemberDirectory): string {
 /** Cache for `permissionedNodes`. Directories are immutable and shared by all nodes of a network. */
 const permitted = new WeakMap<MemberDirectory, string>();
 
-/**
- * Renders a sorted, deduplicated JSON array with one entry per line, so that the text changes only with the members.
- */
+/** Sorted and deduplicated, so that the text changes only with the members. */
 function lines(urls: readonly string[]): string {
   const unique = [...new Set(urls)].sort();
   return unique.length === 0 ? '[]\n' : `[\n${unique.map((url) => `  ${JSON.stringify(url)}`).join(',\n')}\n]\n`;

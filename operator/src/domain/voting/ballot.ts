@@ -10,7 +10,6 @@ import {
   type VoterAnswer,
 } from './decide.ts';
 
-/** A hosted voter and the address of its gateway. */
 export interface VotingNode extends Omit<Voter, 'answer'> {
   /** Absent while the node has no pod with an IP. */
   readonly target?: GatewayTarget | undefined;
@@ -36,10 +35,7 @@ interface PolledBallotRequest extends BallotRequest {
   readonly block?: number | undefined;
 }
 
-/**
- * Polls all voters, decides, and makes or discards proposals accordingly.
- * @returns the decision; the next call retries any proposal that failed
- */
+/** Polls all voters, decides, and makes or discards proposals. The next call retries any proposal that failed. */
 export async function takeVote(gateways: Gateways, request: PolledBallotRequest, log: Logger): Promise<Decision> {
   const { voters, block = 0 } = request;
   const current = (await poll(gateways, voters, log)).map((voter) =>
@@ -48,7 +44,6 @@ export async function takeVote(gateways: Gateways, request: PolledBallotRequest,
   return takeVoteWith(current, gateways, request, log);
 }
 
-/** Queries each node for its validator set and proposals. */
 export async function poll(gateways: Gateways, nodes: readonly VotingNode[], log: Logger): Promise<Voter[]> {
   return Promise.all(
     nodes.map(async ({ target, ...voter }) => {
@@ -114,10 +109,7 @@ async function queryVoter(
   }
 }
 
-/**
- * Lists the remote validators that proposed no recent block, the only sign of their health. One gateway is enough to
- * query.
- */
+/** Remote validators that proposed no recent block, the only sign of their health. One gateway is enough to query. */
 async function idleRemoteValidators(
   gateways: Gateways,
   nodes: readonly VotingNode[],

@@ -40,10 +40,7 @@ function voter(own: string, set: string[], overrides: VoterOverrides = {}): Vote
   };
 }
 
-/**
- * Builds a ballot in which every validator is hosted. `overrides` changes single voters, and `more` adds nodes outside
- * the set.
- */
+/** Every validator is hosted. `overrides` changes single voters, and `more` adds nodes outside the set. */
 function ballot(
   goal: Ballot['goal'],
   subject: string,

@@ -13,21 +13,15 @@ export interface CastVote {
   readonly authorize: boolean;
 }
 
-/** A node's view of the validator set, with its own proposals. */
 export interface VoterAnswer {
-  /** Block number of the snapshot. */
   readonly block: number;
   /** Lowercase addresses. */
   readonly validators: readonly string[];
-  /**
-   * Votes that the node casts in the blocks it proposes, from lowercase address to authorize. geth loses them on
-   * restart.
-   */
+  /** Votes that the node casts in its blocks, from lowercase address to authorize. geth loses them on restart. */
   readonly proposals: Readonly<Record<string, boolean>>;
   readonly votes: readonly CastVote[];
 }
 
-/** A hosted node that may be able to vote. */
 export interface Voter {
   /** `namespace/name` of its QuorumNode. */
   readonly name: string;
@@ -40,7 +34,6 @@ export interface Voter {
   readonly answer?: VoterAnswer | undefined;
 }
 
-/** Inputs to a vote on one node's membership in the validator set. */
 export interface Ballot {
   /** Lowercase address of the node being voted on. */
   readonly subject: string;
@@ -131,7 +124,6 @@ function objectionToJoining({ confirmed }: Ballot, set: readonly string[]): 'bel
   return set.length + 1 < SMALLEST_TOLERANT_SET && !confirmed ? 'below-four' : undefined;
 }
 
-/** Returns the reason why a removal must not proceed, if any. */
 function objection(
   { subject, voters, idle, confirmed }: Ballot,
   set: readonly string[],
@@ -160,9 +152,7 @@ function objection(
   return sealing < quorumSize(rest.length) ? 'would-halt' : undefined;
 }
 
-/**
- * Returns the validator set that most nodes report, since a single node may lag or lie. The newest block breaks a tie.
- */
+/** The validator set that most nodes report, since a single node may lag or lie. The newest block breaks a tie. */
 export function agreedSet(answered: readonly Voter[]): string[] | undefined {
   const sets = new Map<string, { set: string[]; count: number; block: number }>();
   for (const { answer } of answered) {

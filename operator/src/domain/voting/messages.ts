@@ -3,10 +3,7 @@ import type { VotingReason } from '../reasons/voting.ts';
 import { type Decision, type Progress, SMALLEST_TOLERANT_SET } from './decide.ts';
 import { CONFIRM_JOINING_ANNOTATION, CONFIRM_REMOVAL_ANNOTATION, type PendingVote } from './remote-validators.ts';
 
-/**
- * Formats a vote's progress, such as `2 votes (alpha, bravo), 3 required, no vote from delta`. Unknown validators
- * appear by address.
- */
+/** For example `2 votes (alpha, bravo), 3 required, no vote from delta`. Unknown validators appear by address. */
 export function progressText({ needed, given, missing }: Progress, organizations: ReadonlyMap<string, string>): string {
   const named = (addresses: readonly string[]) =>
     addresses
@@ -19,15 +16,10 @@ export function progressText({ needed, given, missing }: Progress, organizations
   return `${votes}, ${needed} required${none}`;
 }
 
-/**
- * Explains that a join needs confirmation because the set stays small.
- * @param command the kubectl command that confirms it
- */
 export function tooFewText(validators: number, command: string): string {
   return `the validator set would grow to ${validators + 1}, and a network with fewer than ${SMALLEST_TOLERANT_SET} validators tolerates no failure. If more validators will follow, or this size is intended, confirm: ${command}`;
 }
 
-/** Progress or obstacle of one validator's vote. */
 export interface Finding {
   readonly reason: VotingReason;
   readonly message: string;
@@ -36,9 +28,6 @@ export interface Finding {
 /** Outcome of a vote. `locked-out` means that it was skipped because another validator is being voted out. */
 export type VoteOutcome = Decision | { readonly kind: 'locked-out' };
 
-/**
- * Describes the vote on a validator that has no QuorumNode in this cluster. Returns undefined if nothing is left to do.
- */
 export function findingOf(
   question: PendingVote,
   answer: VoteOutcome,

@@ -23,9 +23,7 @@ export interface Electorate {
   readonly directory: MemberDirectory;
   /** The consortium's QuorumNodes in this cluster. The QuorumNode controller conducts their votes. */
   readonly nodes: readonly QuorumNode[];
-  /** The current validator set. */
   readonly set: readonly string[];
-  /** Current proposals of the hosted nodes. */
   readonly proposals: readonly (readonly [address: string, authorize: boolean])[];
   /** Addresses of the hosted nodes' connected peers. */
   readonly connected: ReadonlySet<string>;
@@ -69,10 +67,7 @@ export function pendingVotes(electorate: Electorate): PendingVote[] {
   return [...new Set([...returned, ...others.filter((subject) => !here.has(subject))])].sort().map(voteOn);
 }
 
-/**
- * Returns the addresses of all QuorumNodes, and of those not being deleted. A new node without a status is looked up by
- * name.
- */
+/** Addresses of all QuorumNodes, and of those not being deleted. A node without a status is looked up by name. */
 function hostedAddresses({ nodes, directory }: Electorate): Record<'here' | 'staying', ReadonlySet<string>> {
   const members = allNodes(directory);
   const known = nodes.flatMap(({ metadata, status }) => {
@@ -84,10 +79,7 @@ function hostedAddresses({ nodes, directory }: Electorate): Record<'here' | 'sta
   return { here: addresses(known), staying: addresses(known.filter(({ stays }) => stays)) };
 }
 
-/**
- * Returns the addresses of all declared validators.
- * @returns undefined while a hosted validator's address is unknown, because it could be one that appears to be removed
- */
+/** Undefined while a hosted validator's address is unknown, because it could be one that appears to be removed. */
 function declaredAddresses(
   { spec }: Electorate['consortium'],
   directory: MemberDirectory,

@@ -13,7 +13,6 @@ export class RemovalLock {
     return true;
   }
 
-  /** Releases the lock if the node holds it. */
   release(node: string): void {
     for (const [consortium, holder] of this.#holders) if (holder === node) this.#holders.delete(consortium);
   }

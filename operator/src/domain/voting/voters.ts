@@ -8,7 +8,6 @@ export const WITHHOLD_VOTES_ANNOTATION = 'quorum-operator.io/withhold-votes';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
-/** Selects the hosted nodes that are or may become validators. */
 export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
   return queryableNodes(
     informers,
@@ -16,9 +15,7 @@ export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]):
   );
 }
 
-/**
- * Lists all hosted nodes with an address. Members also know the validator set, and a cluster may have no validators.
- */
+/** Includes members: they also know the validator set, and a cluster may have no validators. */
 export function queryableNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
   return nodes
     .filter(({ status }) => status?.address !== undefined)

@@ -6,17 +6,13 @@ import { peersOfHost, podsIn } from '../../../domain/workload/network-policy.ts'
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * Default address of NodeLocal DNSCache. Always allowed, because other node pools may use it even if the operator's
- * pool does not.
+ * Default address of NodeLocal DNSCache. Always allowed: other node pools may use it even if the operator's does not.
  */
 const NODE_LOCAL_CACHE = '169.254.20.10';
 
 const udpAndTcp = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ port, protocol }));
 
-/**
- * Builds the NetworkPolicy that lets every pod of the namespace query cluster DNS. It has no owner (see `defaultDeny`).
- * The chart has the same pod rules for the operator.
- */
+/** Has no owner (see `defaultDeny`). The chart has the same pod rules for the operator. */
 export function allowDns(place: OrganizationScope, { nameservers = [], rules = [] }: ClusterDns = {}): NetworkPolicy {
   // A DNS cache on the host network is not a pod and its address is not translated, so only an ipBlock matches it.
   const addresses = [...new Set([NODE_LOCAL_CACHE, ...nameservers])]

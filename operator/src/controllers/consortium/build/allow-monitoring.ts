@@ -4,10 +4,7 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { podsIn } from '../../../domain/workload/network-policy.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Builds the NetworkPolicy that lets the monitoring namespace reach the ops port of node, Tessera and signer pods. The
- * client certificate determines what a caller may request there. It has no owner (see `defaultDeny`).
- */
+/** Opens the ops port, where the client certificate determines what a caller may request. Has no owner. */
 export function allowMonitoring(place: OrganizationScope, monitoringNamespace: string): NetworkPolicy {
   const components = ['node', 'tessera', 'signer'];
   return manifest(

@@ -10,7 +10,6 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
 /** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
 
-/** Builds a ConfigMap of trusted CA certificates. It holds no keys. */
 export function caConfigMap(
   place: OrganizationScope,
   name: (typeof caConfigMaps)[number],
@@ -30,10 +29,7 @@ export function caConfigMap(
   );
 }
 
-/**
- * Builds ConfigMap `members-ca`.
- * @param members each organization's CA certificates, PEM
- */
+/** @param members PEM CA certificates by organization */
 export function membersCaConfigMap(place: OrganizationScope, members: ReadonlyMap<string, string>): ConfigMap {
   const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));

@@ -6,10 +6,7 @@ import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Builds Secret `organization-ca`, which holds the organization's CA. It is created once, never overwritten and has no
- * owner. The key never leaves the namespace.
- */
+/** Created once, never overwritten, and has no owner. The key never leaves the namespace. */
 export function caSecret(place: OrganizationScope, ca: Ca): Secret {
   return manifest(
     {

@@ -32,16 +32,12 @@ import { quota } from './quota.ts';
 import { roleBinding } from './role-binding.ts';
 import { sccBinding } from './scc-binding.ts';
 
-/** A manifest and its resource type. */
 export interface Child {
   readonly type: ResourceType;
   readonly manifest: BuiltIn;
 }
 
-/**
- * Builds the Namespace and the operator's RoleBindings. The operator cannot read anything in the namespace until they
- * exist.
- */
+/** The Namespace and its RoleBindings. The operator cannot read anything in the namespace until they exist. */
 export function foundation(
   { metadata, spec }: Pick<Consortium, 'metadata' | 'spec'>,
   claim: Claim,
@@ -85,7 +81,6 @@ export function children(
   });
 }
 
-/** Builds the objects common to an organization's namespace and its separate Tessera namespace. */
 function commonChildren(
   observation: Observation,
   directory: MemberDirectory | undefined,

@@ -3,9 +3,7 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /**
- * Builds the NetworkPolicy that denies all ingress and egress that no other policy allows.
- *
- * It has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
+ * Has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
  * Policies, quota and limits therefore remain until the namespace is deleted or the user removes them.
  */
 export function defaultDeny(place: OrganizationScope): NetworkPolicy {

@@ -4,10 +4,7 @@ import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Builds ConfigMap `<consortium>-genesis`. Every block depends on it, so it is created once, immutable and has no
- * owner.
- */
+/** Every block depends on the genesis, so this ConfigMap is created once, is immutable and has no owner. */
 export function genesisConfigMap(place: OrganizationScope, data: Record<string, string>): ConfigMap {
   return manifest(
     {

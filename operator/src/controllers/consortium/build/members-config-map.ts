@@ -4,7 +4,6 @@ import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../dom
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/** Builds ConfigMap `<consortium>-members`, the member directory that other controllers and users read. */
 export function membersConfigMap(place: OrganizationScope, directory: MemberDirectory): ConfigMap {
   return manifest(
     {

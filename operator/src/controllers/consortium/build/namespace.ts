@@ -5,9 +5,8 @@ import type { OrganizationScope } from '../../../domain/workload/organization-la
 const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
 
 /**
- * Builds an organization's Namespace with its ownership, environment and Pod Security `restricted` labels. In an
- * adopted namespace the operator manages only these labels. It has no owner, so deleting a Consortium never deletes
- * keys or data.
+ * In an adopted namespace the operator manages only these labels. The Namespace has no owner, so deleting a Consortium
+ * never deletes keys or data.
  */
 export function namespace(
   { consortium, organization, namespace: name }: OrganizationScope,

@@ -2,10 +2,7 @@ import type { ResourceQuota } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Builds the ResourceQuota that limits an organization's object counts, with room for dozens of nodes. CPU and memory
- * are left to the platform team, who can add a second ResourceQuota.
- */
+/** Object counts for dozens of nodes. The platform team can limit CPU and memory with a second ResourceQuota. */
 export function quota(place: OrganizationScope): ResourceQuota {
   return manifest(
     {

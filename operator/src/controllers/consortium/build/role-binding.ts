@@ -3,10 +3,7 @@ import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Builds the RoleBinding that grants the operator its permissions in one namespace. Secrets are never readable
- * cluster-wide.
- */
+/** Grants the operator its permissions in one namespace. Secrets are never readable cluster-wide. */
 export function roleBinding(
   place: OrganizationScope,
   operator: { namespace: string; serviceAccount: string },

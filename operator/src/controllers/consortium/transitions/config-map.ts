@@ -10,10 +10,7 @@ export function configurationName(consortium: string, { sha256 }: Pick<ChainConf
   return `${objectNames.genesis(consortium)}-${sha256.slice(0, 12)}`;
 }
 
-/**
- * Builds ConfigMap `<consortium>-genesis-<digest>`, the genesis with transitions. It is immutable and kept as a record
- * of the configuration that nodes received.
- */
+/** The genesis with transitions. Immutable, and kept as a record of the configuration that nodes received. */
 export function configurationConfigMap(place: OrganizationScope, configuration: ChainConfiguration): ConfigMap {
   return manifest(
     {

@@ -2,7 +2,6 @@ import { type Fork, forkKey, forkOf } from '../../../domain/consensus/forks.ts';
 import { type Network, rollOutBlocks } from '../../../domain/rollout/pace.ts';
 
 export interface ForkInput {
-  /** `spec.transitions`. */
   readonly declared: readonly Fork[];
   /** `status.transitions`. */
   readonly recorded: readonly Fork[];
@@ -16,7 +15,6 @@ export interface ForkInput {
   readonly head?: number | undefined;
   /** Whether the chain may have blocks that no hosted node has reported, because it was imported or restored. */
   readonly old: boolean;
-  /** Node counts and block timing, used to estimate the length of a rollout. */
   readonly network: Network;
 }
 

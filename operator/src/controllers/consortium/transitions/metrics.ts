@@ -1,10 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { Gauge, type Registry } from 'prom-client';
 
-/**
- * Registers gauges for the next transition's block and the number of nodes and organizations that lack the latest
- * configuration.
- */
 export function transitionMetrics(registry: Registry, consortiums: () => readonly Consortium[]): void {
   const missing: Gauge<'consortium'> = new Gauge({
     name: 'quorum_transition_missing_nodes',

@@ -6,18 +6,14 @@ import type { Observation } from '../observation.ts';
 import { configurationName } from './config-map.ts';
 import { decideForks, type ForkDecision } from './decide.ts';
 
-/** The accepted transitions, the resulting chain configuration and the chain height. */
 export interface ForkPlan extends ForkDecision {
   readonly configuration: ChainConfiguration;
-  /** Name of the ConfigMap that holds `configuration`. */
   readonly configMap: string;
-  /** Highest block number reported by a node, if any. */
   readonly reported?: number | undefined;
   /** Estimated current block number. */
   readonly head?: number | undefined;
 }
 
-/** Plans the chain configuration from the genesis and the declared transitions. */
 export function planForks(observation: Observation, genesis: KnownGenesis): ForkPlan {
   const { consortium, nodes } = observation;
   const { reported, head } = headOf(observation, genesis);

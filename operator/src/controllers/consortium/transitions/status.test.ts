@@ -21,7 +21,6 @@ beforeAll(async () => {
   target = given.chainConfiguration!.configHash;
 });
 
-/** Observes a network at block `head`, in which each node reports the given configuration hash. */
 function network(
   head: number,
   configHash: (index: number) => string | undefined,

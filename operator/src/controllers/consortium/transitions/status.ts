@@ -4,18 +4,13 @@ import type { NewCondition } from '../../../runtime/conditions.ts';
 import type { Observation } from '../observation.ts';
 import type { ForkPlan } from './plan.ts';
 
-/** Consortium condition, absent without transitions. */
 export const TRANSITION_READY = 'TransitionReady';
 
-/** Maximum number of nodes named in a message. */
 const MAX_NAMED = 8;
 
 type TransitionCondition = Omit<NewCondition, 'observedGeneration'>;
 
-/**
- * Lists the hosted nodes that do not report the current chain configuration, and the remote organizations that have not
- * confirmed it.
- */
+/** Hosted nodes without the current chain configuration, and remote organizations that have not confirmed it. */
 export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan): string[] {
   if (plan.accepted.length === 0) return [];
   const coming = upcoming(plan).length > 0;
@@ -29,7 +24,6 @@ export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan)
   return [...here, ...(coming ? unconfirmedOrganizations(consortium, plan) : [])];
 }
 
-/** Lists remote organizations that run nodes and are not in `confirmedBy` of every upcoming transition. */
 function unconfirmedOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
   const blocks = upcoming(plan).map(({ block }) => block);
   return spec.organizations
@@ -46,7 +40,6 @@ function upcoming({ accepted, reported = 0 }: ForkPlan): ForkPlan['accepted'] {
   return accepted.filter(({ block }) => block > reported);
 }
 
-/** Builds condition TransitionReady. Returns undefined without transitions. */
 export function transitionReady(observation: Observation, plan: ForkPlan): TransitionCondition | undefined {
   const condition = (
     status: TransitionCondition['status'],
@@ -87,7 +80,6 @@ export function transitionReady(observation: Observation, plan: ForkPlan): Trans
       );
 }
 
-/** Builds `status.transitions` and `status.chainConfiguration`. */
 export function transitionStatus(
   observation: Observation,
   plan: ForkPlan,
@@ -106,7 +98,6 @@ export function transitionStatus(
   };
 }
 
-/** Whether a transition is still ahead, in which case the status changes with time and must be polled. */
 export function awaitsTransition(plan: ForkPlan): boolean {
   return upcoming(plan).length > 0;
 }

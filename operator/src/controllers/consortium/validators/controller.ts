@@ -30,7 +30,6 @@ const REQUEUE_SECONDS = { voting: 3, waiting: 15, agreed: 30 } as const;
 /** An unresponsive gateway blocks a reconcile for seconds. */
 const CONCURRENCY = 4;
 
-/** Validator set and vote state, as last reported by the hosted nodes. */
 export interface VoteState {
   /** Lowercase addresses of the validator set. Undefined until a node has responded. */
   readonly set?: readonly string[] | undefined;
@@ -45,10 +44,7 @@ interface VoteHistory {
   readonly out: readonly MemberNode[];
 }
 
-/**
- * Creates the controller that votes in or out the validators that have no QuorumNode in this cluster, following the
- * Consortium's spec.
- */
+/** Votes in or out the validators that have no QuorumNode in this cluster, following the Consortium's spec. */
 export function validatorsController(deps: ControllerDeps, votes: RemoteValidatorVotes): Controller {
   const consortiums = deps.informers.of(CONSORTIUMS);
   const nodes = deps.informers.of(QUORUMNODES);
@@ -73,17 +69,13 @@ function consortiumOfDeleted({ metadata, spec }: QuorumNode): Key[] {
   return metadata.deletionTimestamp === undefined ? [] : [{ name: spec.consortiumRef.name }];
 }
 
-/**
- * Conducts the votes on remote validators. It keeps only what it reports, and derives the pending votes from the nodes,
- * the spec and the member directory on every reconcile.
- */
+/** Keeps only what it reports. Each reconcile derives the pending votes from the nodes, the spec and the directory. */
 export class RemoteValidatorVotes {
   readonly #deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>;
   readonly #lock: RemovalLock;
   readonly #known = new Map<string, VoteHistory>();
   #notify: (key: Key) => void = () => undefined;
 
-  /** @param lock removal lock shared with the deletion of QuorumNodes */
   constructor(deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
@@ -94,7 +86,6 @@ export class RemoteValidatorVotes {
     return this.#known.get(consortium)?.state;
   }
 
-  /** @param listener called with a Consortium's key whenever its vote state changes */
   onChange(listener: (key: Key) => void): void {
     this.#notify = listener;
   }
@@ -128,7 +119,7 @@ export class RemoteValidatorVotes {
     return this.#conclude(consortium, directory, set, results, log);
   }
 
-  /** Casts the pending votes. Removals run one at a time, under the lock shared with QuorumNode deletions. */
+  /** Removals run one at a time, under the lock shared with QuorumNode deletions. */
   async #vote(
     consortium: string,
     pending: readonly PendingVote[],
@@ -220,9 +211,7 @@ export class RemoteValidatorVotes {
     return members.filter(({ leaving, address }) => leaving && !set.includes(address));
   }
 
-  /**
-   * Returns the addresses of the hosted nodes' peers. Queried only while a declared remote validator is not in the set.
-   */
+  /** Addresses of the hosted nodes' peers. Queried only while a declared remote validator is not in the set. */
   async #connected(
     { spec }: Consortium,
     set: readonly string[] | undefined,

@@ -81,7 +81,6 @@ async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan:
   }
 }
 
-/** Returns the termination message of a finished pod of the Job, preferring one that parses as a report. */
 function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | undefined {
   const ended = deps.informers
     .of(PODS)

@@ -14,16 +14,12 @@ import type { DataReport } from '../../../domain/chain-data/report.ts';
 import type { AdoptionVerdict } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 
-/**
- * Whether the node has its own StatefulSet, which implies an earlier validation. A leftover StatefulSet of a deleted
- * node with the same name does not count.
- */
+/** A leftover StatefulSet of a deleted node with the same name does not count. */
 export function wasStarted({ node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>): boolean {
   const owner = statefulSet?.metadata.ownerReferences?.find(({ kind }) => kind === node.kind);
   return statefulSet !== undefined && (owner === undefined || owner.uid === node.metadata.uid);
 }
 
-/** Limits that keep a refusal message readable. */
 const MAX_DIFFERENCES = 5;
 const MAX_VALUE_LENGTH = 120;
 

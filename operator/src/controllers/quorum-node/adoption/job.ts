@@ -10,19 +10,16 @@ import { podDefaults } from '../../../domain/workload/security.ts';
 
 export interface AdoptionPlan {
   readonly image: string;
-  /** Name of the ConfigMap with the node's genesis. */
   readonly genesisConfigMap: string;
   readonly genesisSha256: string;
   /** UID of the genesis ConfigMap. It changes when an imported genesis is corrected. */
   readonly genesisUid?: string | undefined;
-  /** Whether the ConfigMap holds the genesis gzipped. */
   readonly compressed?: boolean | undefined;
   readonly claimName: string;
   /** Directory within the volume, or empty for its root. */
   readonly path: string;
 }
 
-/** Marks an adoption Job and its pods. */
 const ADOPTION_LABEL = 'quorum-operator.io/adoption';
 
 /** TTL of a finished Job, in seconds. Refused data is then validated again by a new Job. */
@@ -38,7 +35,6 @@ function jobLabels(frame: NodeFrame): Record<string, string> {
   return { ...frameLabels(frame), 'quorum-operator.io/component': 'adoption', [ADOPTION_LABEL]: 'true' };
 }
 
-/** Builds Job `<node>-adopt-<hash>`, which inspects the data through a read-only mount. */
 export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
   const labels = jobLabels(frame);
   const { data, genesis, scratch, report } = adoptionPaths;

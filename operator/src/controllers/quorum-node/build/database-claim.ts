@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifes
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { claimLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
-/** Builds the PVC of a signer's embedded database. It holds users, nonces and the audit log, so it has no owner. */
+/** A signer's embedded database holds users, nonces and the audit log, so its PVC has no owner. */
 export function databaseClaim(frame: NodeFrame, name: string): PersistentVolumeClaim {
   return manifest(
     {

@@ -2,11 +2,7 @@ import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
-/**
- * Builds the PodDisruptionBudget that blocks a node's eviction. A drain waits until the rollout lock opens the budget,
- * when that is safe for the network.
- * @param open whether the node holds the lock for an eviction
- */
+/** Blocks a drain until the node holds the rollout lock for an eviction, which sets `open`. */
 export function disruptionBudget(frame: NodeFrame, open = false): PodDisruptionBudget {
   return manifest(
     {

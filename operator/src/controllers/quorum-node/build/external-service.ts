@@ -5,8 +5,6 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 
 /**
- * Builds Service `<node>-p2p-external` for peers outside the cluster.
- *
  * `externalTrafficPolicy: Local` preserves the peer's source address, which the NetworkPolicy matches against remote
  * members' ranges. Otherwise every peer would appear as a Kubernetes node. Unready addresses are published, because a
  * node needs peers to become ready.

@@ -45,10 +45,7 @@ export function firstRunFlags(datadir: string, chainId: number): string[] {
   ];
 }
 
-/**
- * Marker file that exists from before the first `geth init` until the first run ends, so an interrupted run is
- * repeated.
- */
+/** Marker that exists from before the first `geth init` until the first run ends, so an interrupted run is repeated. */
 const FIRST_RUN_DUE = `${gethPaths.data}/geth/first-run-due`;
 
 function firstRun(chainId: number): string[] {
@@ -111,13 +108,9 @@ export function genesisInit(
   };
 }
 
-/** Read-only mount path of the adopted data. */
 const ADOPTED = '/adopt';
 
-/**
- * Builds the init container that copies validated chain data once. It copies to a temporary directory and renames that,
- * so an interrupted copy starts over.
- */
+/** Copies validated chain data once, through a temporary directory, so that an interrupted copy starts over. */
 export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: string): Container {
   const [target, partial] = [`${gethPaths.data}/geth/chaindata`, `${gethPaths.data}/geth/chaindata.partial`];
   const copy = [
@@ -144,9 +137,8 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
 }
 
 /**
- * Builds the geth container. Its liveness probe checks, through the gateway, only that the RPC port accepts
- * connections. Checking the block age would restart every node when the network halts. Readiness is the gateway's
- * probe.
+ * The liveness probe checks, through the gateway, only that the RPC port accepts connections. Checking the block age
+ * would restart every node when the network halts. Readiness is the gateway's probe.
  */
 export function gethContainer(plan: GethPlan): Container {
   const member = plan.tesseraUrl !== undefined;

@@ -1,7 +1,6 @@
 import type { GethSettings } from '@quorum-operator/common/api/geth.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 
-/** Mount paths in the geth container. */
 export const gethPaths = {
   data: '/data',
   genesis: '/config/genesis',
@@ -19,7 +18,6 @@ export interface GethFlagOptions {
   /** Defaults to `chainId`. */
   readonly networkId?: number | undefined;
   readonly settings?: GethSettings | undefined;
-  /** Whether to read the node key from `gethPaths.cleanNodekey`. */
   readonly cleanNodeKey?: boolean | undefined;
   /** Block gas limit of the genesis, decimal string. */
   readonly gasLimit: string;
@@ -32,19 +30,13 @@ export interface GethFlagOptions {
   readonly extraArgs?: readonly string[] | undefined;
   /** Defaults to Archive. */
   readonly gcMode?: 'Archive' | 'Full' | undefined;
-  /**
-   * Adds `debug` to the HTTP API. geth cannot enable a single method, but the gateway calls only
-   * debug_traceTransaction.
-   */
+  /** Adds `debug` to the HTTP API. geth cannot enable one method, but the gateway calls only debug_traceTransaction. */
   readonly tracing?: boolean | undefined;
   /** Serves GraphQL on the loopback HTTP port. A signing gateway reads whole blocks of receipts from it (ADR 0039). */
   readonly graphql?: boolean | undefined;
 }
 
-/**
- * RPC namespaces served on loopback, to the gateway only. Never add `personal` or `miner`. `debug` is added only for
- * tracing.
- */
+/** RPC namespaces served on loopback, to the gateway only. Never add `personal` or `miner`. */
 const HTTP_API = 'eth,net,web3,txpool,istanbul,admin';
 const WS_API = 'eth,net,web3';
 

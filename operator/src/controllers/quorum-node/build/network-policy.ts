@@ -18,22 +18,17 @@ import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/work
 
 export interface NodeAccess {
   readonly operatorNamespace: string;
-  /** `spec.rpc.clients`. */
   readonly rpcClients: readonly {
     readonly namespace: string;
     readonly podLabels?: Readonly<Record<string, string>> | undefined;
   }[];
-  /** The consortium's members outside this cluster. */
   readonly remote: RemotePeers;
   /** Whether the node accepts peers from outside the cluster. */
   readonly exposed: boolean;
   /** TesseraNodes that the node uses. There are two while it switches between them. */
   readonly tesseras: readonly { readonly name: string; readonly namespace: string }[];
-  /** The organization's separate Tessera namespace, if any. */
   readonly tesseraNamespace?: string | undefined;
-  /** Egress destination of the signer's database. */
   readonly database?: { readonly peers: readonly PolicyPeer[]; readonly port: number } | undefined;
-  /** Egress rules for the signer's HSM. */
   readonly hsm: readonly PolicyRule[];
 }
 

@@ -4,10 +4,7 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
 import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
 
-/**
- * Builds Service `<node>`, with the gateway port for applications and the ops port for monitoring. It includes unready
- * pods: while geth is down, the gateway forwards to the organization's other nodes.
- */
+/** Includes unready pods: while geth is down, the gateway forwards to the organization's other nodes. */
 export function gatewayService(frame: NodeFrame): Service {
   return manifest(
     {

@@ -52,7 +52,6 @@ export interface PodPlan
   readonly gatewayConfigSecret: string;
   readonly signer?: SignerVolumes | undefined;
   readonly storage: { readonly size: string; readonly storageClassName?: string | undefined };
-  /** Existing chain data, used in place or copied at the first start. */
   readonly adopt?: { readonly claimName: string; readonly path: string; readonly mode: 'InPlace' | 'Copy' } | undefined;
   readonly deletionPolicy: 'Retain' | 'Delete';
   /** Scales the StatefulSet to zero while a backup reads the volume. */
@@ -75,14 +74,13 @@ export const GENERATION_ANNOTATION = 'quorum-operator.io/node-generation';
  */
 export const IMAGES_ANNOTATION = 'quorum-operator.io/images';
 
-/** Joins a node's two images into one string for comparing nodes. */
 export const imagesKey = ({ geth, sidecar }: PodPlan['images']) => `${geth} ${sidecar}`;
 
 const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
 
 /**
- * Builds StatefulSet `<node>`. It uses `OnDelete`, so its single pod is replaced only under the rollout lock. The claim
- * template is immutable, so a volume is resized on its PVC instead.
+ * With `OnDelete`, the pod is replaced only under the rollout lock. The claim template is immutable, so a volume is
+ * resized on its PVC instead.
  */
 export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
   return manifest(
@@ -177,7 +175,7 @@ function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
   });
 }
 
-/** Lists the pod's volumes. The node key is mounted only in geth, and the PIN and token only in the gateway. */
+/** The node key is mounted only in geth, and the PIN and token only in the gateway. */
 function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
   return [
     configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(frame.consortium)),
@@ -198,7 +196,6 @@ function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
   ];
 }
 
-/** Builds the adopted volume: the node's data volume with InPlace, or the read-only source with Copy. */
 function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Volume {
   return mode === 'InPlace'
     ? { name: 'data', persistentVolumeClaim: { claimName } }
@@ -207,7 +204,7 @@ function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Volu
 
 type ClaimTemplate = NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number];
 
-/** Builds the claim template. It is immutable, so it uses only labels that never change. */
+/** The claim template is immutable, so it uses only labels that never change. */
 function dataClaim(frame: NodeFrame, plan: PodPlan): ClaimTemplate {
   return {
     metadata: { name: 'data', labels: claimLabels(frame) },

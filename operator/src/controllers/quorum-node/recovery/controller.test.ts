@@ -133,7 +133,6 @@ const consortium = (change: Record<string, unknown> = {}): Consortium => {
   return { ...demo, status: { ...consortiumStatus, conditions } } as unknown as Consortium;
 };
 
-/** Reconciles every five simulated seconds for the given duration. */
 async function watch(recovery: Recovery, seconds: number, change: Record<string, unknown> = {}): Promise<void> {
   for (let passed = 0; passed <= seconds; passed += 5) {
     await recovery.reconcile(consortium(change), log);

@@ -22,12 +22,9 @@ import { rejectionOf } from '../../../runtime/rejection.ts';
 import { type Diagnosis, diagnose, RESTARTS_OF_ALL, type WatchedValidator } from './decide.ts';
 import { type HaltCondition, haltCondition } from './messages.ts';
 
-/** Requeue delay while the chain is halted, in seconds. */
 const REQUEUE_SECONDS = 5;
 
-/** In-memory state of one consortium's halt. */
 interface Halt {
-  /** Reason last reported. */
   reason?: string;
   /** Current diagnosis and when it was first made. */
   found?: { readonly reason: string; readonly since: number };
@@ -36,15 +33,12 @@ interface Halt {
   actedAt: number;
   /** `namespace/name` of the nodes in the last restart. */
   restarted: readonly string[];
-  /** Number of times that all validators were restarted together. */
   restartsOfAll: number;
   /** Node and pod for which recovery last took the rollout lock. */
   locked?: Pick<LockHolder, 'node' | 'pod'>;
-  /** Last reported reason why nothing is restarted. */
   blockedReason?: string;
 }
 
-/** A pod to restart. */
 interface Candidate {
   /** `namespace/name` of its QuorumNode. */
   readonly node: string;
@@ -60,10 +54,7 @@ const ACTED_SECONDS = 15;
 /** Maximum wait for a restarted validator before restarting the next. It may never return if its host is lost. */
 const AWAY_SECONDS = 120;
 
-/**
- * Creates the controller that diagnoses and reports a halted chain, and restarts validators if that can end the halt.
- * @param lock restart lock shared with rollouts
- */
+/** Diagnoses and reports a halted chain, and restarts validators if that can end the halt. */
 export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock): Controller {
   const consortiums = deps.informers.of(CONSORTIUMS);
   const recovery = new Recovery(deps, lock);
@@ -85,7 +76,6 @@ function consortiumKey({ spec }: QuorumNode): Key[] {
   return spec?.consortiumRef?.name ? [{ name: spec.consortiumRef.name }] : [];
 }
 
-/** Recovers halted chains, one step per reconcile. */
 export class Recovery {
   readonly #deps: ControllerDeps;
   readonly #lock: ConsortiumLock;
@@ -184,7 +174,7 @@ export class Recovery {
           address: (node.status?.address ?? '').toLowerCase(),
           up,
           startedAt: gethStartedAt(pod),
-          // A chain that has no block yet does not stand still: it has not begun.
+          // A chain without a first block has not started, so it is not halted.
           lastBlock: status?.blockTime && status.blockNumber ? new Date(status.blockTime * 1000) : undefined,
           peers: (status?.peerIds ?? []).flatMap((id) => addresses.get(id) ?? []),
           heldBack: heldBack(consortium, node) ?? changesWithRestart(statefulSet, pod),
@@ -199,10 +189,7 @@ export class Recovery {
     return { watched, validators: agreed, head: heads.length > 0 ? Math.max(...heads) : undefined, clock, names };
   }
 
-  /**
-   * Reads the member directory from any node's namespace. All prepared namespaces have the same one, and unprepared
-   * ones have none.
-   */
+  /** All prepared namespaces have the same directory, and unprepared ones have none. */
   #directory(consortium: string, nodes: readonly QuorumNode[]): MemberDirectory | undefined {
     const configMaps = this.#deps.informers.of(CONFIGMAPS);
     const name = objectNames.members(consortium);
@@ -212,7 +199,7 @@ export class Recovery {
     return text === undefined ? undefined : parseDirectory(text);
   }
 
-  /** @param isAway whether a validator from the last restart is still down */
+  /** @param awaitsRestarted whether a validator from the last restart is still down */
   async #act(consortium: Consortium, halt: Halt, diagnosis: Diagnosis, isAway: boolean, log: Logger): Promise<void> {
     if (diagnosis.kind === 'disconnected') return this.#connect(consortium.metadata.name, log);
     if (diagnosis.kind !== 'no-agreement') return;
@@ -248,7 +235,6 @@ export class Recovery {
     await Promise.all(pods.map(({ key, uid }) => this.#deps.client.delete(PODS, key, { uid })));
   }
 
-  /** Emits an event that explains why nothing is restarted, unless the reason is unchanged. */
   #reportBlocked(consortium: Consortium, halt: Halt, why: string): void {
     if (halt.blockedReason === why) return;
     halt.blockedReason = why;
@@ -256,10 +242,7 @@ export class Recovery {
     this.#deps.events.event(consortium, { type: 'Warning', reason: haltReasons.ChainHalted, message });
   }
 
-  /**
-   * Returns the node's pod if a restart would keep its template. Reads the StatefulSet from the API server, because the
-   * cache may lag behind a rollout.
-   */
+  /** Reads the StatefulSet from the API server, because the cache may lag behind a rollout. */
   async #candidate(node: string): Promise<Candidate | []> {
     const { namespace, name } = parseKey(node);
     const key = { namespace: namespace!, name: podName(name) };
@@ -303,7 +286,6 @@ export class Recovery {
     log.debug({ asked: results.length }, 'Asked the nodes to connect to each other');
   }
 
-  /** Writes condition ChainProgressing, and emits an event when its reason changes. */
   async #report(
     consortium: Consortium,
     halt: Halt,
@@ -350,7 +332,6 @@ function isExhausted({ status }: Consortium): boolean {
   return condition?.reason === haltReasons.HaltPersists;
 }
 
-/** Names the setting that forbids restarting the node, if any. */
 function heldBack(consortium: Consortium, node: QuorumNode): string | undefined {
   if (consortium.spec.rollout?.paused === true) return 'spec.rollout.paused is true';
   if (node.spec.suspend === true) return "the node's spec.suspend is true";

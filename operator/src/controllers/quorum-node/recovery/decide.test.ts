@@ -182,17 +182,14 @@ interface Simulation {
   readonly takesTurns: boolean;
   /** Clock error of each operator, in seconds. */
   readonly clocks: readonly number[];
-  /** Seconds from a restart decision to geth's exit (`delay`), and from the exit to its return (`away`). */
+  /** Seconds from a restart decision to geth's exit, and from the exit to its return. */
   readonly delay: () => number;
   readonly away: () => number;
   /** Start of the halt relative to the turn schedule, in seconds. */
   readonly offset: number;
 }
 
-/**
- * Simulates a halt that no restart ends. Returns every restart, and the most clusters that had a validator down at
- * once.
- */
+/** Simulates a halt that no restart ends. `together` is the most clusters that had a validator down at once. */
 function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Simulation, seconds: number) {
   const begin = Date.UTC(2026, 2, 1) / 1000 + offset;
   const all = homes.map((home, index) => ({ home, address: `0x${index}`, from: 0, until: begin - 3600 }));

@@ -10,9 +10,7 @@ export interface WatchedValidator {
   readonly address: string;
   /** Whether geth responds. */
   readonly up: boolean;
-  /** Start time of geth. Undefined while it is not running. */
   readonly startedAt?: Date | undefined;
-  /** Timestamp of its latest block. */
   readonly lastBlock?: Date | undefined;
   /** Lowercase addresses of its connected peers. */
   readonly peers: readonly string[];
@@ -22,10 +20,7 @@ export interface WatchedValidator {
 
 export interface HaltInput {
   readonly now: Date;
-  /**
-   * Median time of the hosts, used for block age so that a fast operator clock is not taken for a halt. Defaults to
-   * `now`.
-   */
+  /** Median time of the hosts, so that a fast operator clock is not taken for a halt. Defaults to `now`. */
   readonly clock?: Date | undefined;
   /** Lowercase addresses of the validator set. Empty if unknown. */
   readonly validators: readonly string[];

@@ -1,7 +1,6 @@
 import { haltReasons } from '../../../domain/reasons/consortium.ts';
 import type { Diagnosis } from './decide.ts';
 
-/** Contents of condition ChainProgressing. */
 export interface HaltCondition {
   readonly status: 'True' | 'False';
   readonly reason: (typeof haltReasons)[keyof typeof haltReasons];
@@ -15,10 +14,7 @@ const persists: HaltCondition = {
     "The chain has halted although a quorum of validators is running and connected. Restarting all of them did not help, so manual action is required. The operator restarts nothing more until a new block arrives. Check condition TransitionReady of this Consortium: a validator that lacks a transition rejects the others' proposals. Check condition ConfigurationMatches and the image of each QuorumNode, and the geth logs for rejected proposals. Also check validators in other clusters, which only their own organizations can restart.",
 };
 
-/**
- * Converts a diagnosis to the ChainProgressing condition. Returns undefined for an unknown diagnosis.
- * @param names node and organization by lowercase address
- */
+/** @param names node and organization by lowercase address */
 export function haltCondition(diagnosis: Diagnosis, names: ReadonlyMap<string, string>): HaltCondition | undefined {
   const named = (addresses: readonly string[]) =>
     addresses

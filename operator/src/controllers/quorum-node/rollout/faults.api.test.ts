@@ -40,7 +40,7 @@ const gateways = new SealingGateways();
 
 let client: KubeClient;
 let proxy: FaultProxy;
-/** UIDs of each node's pods in creation order. `away` is the largest number of nodes that had no pod at once. */
+/** UIDs of each node's pods, in creation order. */
 const createdPods = new Map<string, string[]>(names.map((name) => [name, []]));
 let away = 0;
 let simulating = true;
@@ -57,10 +57,7 @@ const startProxiedOperator = () =>
     gateways,
   );
 
-/**
- * Stands in for the StatefulSet controller and the kubelet: assigns revisions, creates missing pods and marks them
- * running.
- */
+/** Stands in for the StatefulSet controller and the kubelet. */
 async function simulateKubelet(): Promise<void> {
   while (simulating) {
     // Read all pods first, because a pod created below may be back before the next one is deleted.
@@ -114,7 +111,6 @@ async function createPod(name: string, statefulSet: StatefulSet, updateRevision:
   });
 }
 
-/** Sets the image of both nodes. */
 async function change(image: string): Promise<void> {
   for (const name of names) await client.patch(QUORUMNODES, { namespace, name }, { spec: { image } });
 }

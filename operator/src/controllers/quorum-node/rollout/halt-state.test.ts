@@ -14,10 +14,7 @@ const validators = organizations.map((name) => identities[name].address.toLowerC
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 const geth = (startedAt: Date) => ({ state: { running: { startedAt: startedAt.toISOString() } } });
 
-/**
- * Four validators in a halt: delta's host was lost while bravo restarted, and bravo has been back for `bravoSince`
- * seconds.
- */
+/** delta's host was lost while bravo restarted, and bravo has been back for `bravoSince` seconds. */
 function halt(bravoSince: number) {
   const node = { ...quorumNode(), status: { address: identities.alpha.address } };
   const serving = observeServing(

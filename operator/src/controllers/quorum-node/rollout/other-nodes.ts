@@ -13,10 +13,6 @@ import { APPLIED } from '../../../runtime/rejected-status.ts';
 import type { NodeObservation } from '../observation.ts';
 import { imagesApplied, imagesOf } from './roll-back.ts';
 
-/**
- * Summarizes the consortium's other hosted nodes for decisions about `node`.
- * @param operator source of the default images
- */
 export function otherNodes(
   deps: Pick<ControllerDeps, 'informers'>,
   node: QuorumNode,

@@ -14,13 +14,11 @@ import { podIsReady, podTrouble, readySince } from '../../../domain/workload/pod
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 
-/** Block counts of a replacement pod that has no blocks yet. */
 const NOTHING_SINCE = { followed: 0, proposed: 0, silenceCounts: true };
 
 /** Pod errors that only a template change can fix. */
 const PERSISTENT_POD_ERROR = /BackOff|InvalidImageName|ErrImageNeverPull|ConfigError/;
 
-/** Evaluates whether the pod that replaced the stopped one serves, is still starting or has failed. */
 export async function evaluateReplacement(
   deps: ControllerDeps,
   lock: ConsortiumLock,
@@ -55,7 +53,6 @@ export async function evaluateReplacement(
   });
 }
 
-/** Returns a pod error that will not resolve by itself. */
 export function persistentPodError(deps: ControllerDeps, observation: NodeObservation): string | undefined {
   const trouble = podTrouble(observation.pod!);
   if (trouble?.kind !== 'failing' || !PERSISTENT_POD_ERROR.test(trouble.message)) return undefined;

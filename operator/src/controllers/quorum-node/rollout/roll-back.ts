@@ -10,7 +10,6 @@ import { gethImage, podSettingsOf } from '../observation.ts';
 
 type Requested = Pick<NodeObservation, 'node' | 'operator'>;
 
-/** Returns the node's requested images as one comparable string. */
 export function imagesOf(observation: Requested): string {
   return imagesKey({
     geth: gethImage(observation as NodeObservation) ?? '',
@@ -18,12 +17,10 @@ export function imagesOf(observation: Requested): string {
   });
 }
 
-/** Returns the images that a StatefulSet was built for, in the format of `imagesOf`. */
 export function imagesApplied(statefulSet: StatefulSet | undefined): string {
   return statefulSet?.metadata.annotations?.[IMAGES_ANNOTATION] ?? imagesIn(statefulSet?.spec?.template?.spec);
 }
 
-/** Returns the images in a pod spec, in the format of `imagesOf`. */
 export function imagesIn(spec: PodSpec | undefined): string {
   const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const image = (container: string) => all.find(({ name }) => name === container)?.image ?? '';
@@ -40,7 +37,6 @@ export function templateKey(observation: Requested): string {
   return shortHash(stableJson({ images: imagesOf(observation), ...requested }));
 }
 
-/** Whether the node was rolled back and its spec still requests the template that failed. */
 export function isRolledBack(observation: Requested): boolean {
   const { spec, status } = observation.node;
   return (
@@ -50,10 +46,7 @@ export function isRolledBack(observation: Requested): boolean {
   );
 }
 
-/**
- * Restores the template with which the node last served.
- * @returns false if that template is no longer available or is already in place
- */
+/** Restores the template with which the node last served. Returns false if it is gone or already in place. */
 export async function rollBack(
   deps: Pick<ControllerDeps, 'client' | 'applier'>,
   { node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>,
@@ -79,10 +72,7 @@ export async function rollBack(
   return true;
 }
 
-/**
- * Reads a pod template from one of the node's ControllerRevisions, which store it as a patch. Returns undefined if the
- * revision is gone.
- */
+/** A ControllerRevision stores the template as a patch. Returns undefined if the revision is gone. */
 export async function templateOf(
   client: Pick<ControllerDeps['client'], 'list'>,
   { metadata }: QuorumNode,

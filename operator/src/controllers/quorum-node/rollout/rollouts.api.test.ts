@@ -66,10 +66,7 @@ const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
 const starting = { waiting: { reason: 'ContainerCreating' } };
 const crashing = { waiting: { reason: 'ImagePullBackOff', message: 'Back-off pulling image "no:such"' } };
 
-/**
- * Stands in for the StatefulSet controller and the kubelet: creates a pod from the current template with geth in the
- * given state.
- */
+/** Stands in for the StatefulSet controller and the kubelet. */
 async function createPod(name: string, geth: object, revision: string): Promise<void> {
   const pod = podOf((await get(STATEFULSETS, name))!);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': revision };
@@ -106,14 +103,17 @@ async function revision(name: string, updateRevision: string): Promise<void> {
   await setStatus(STATEFULSETS, name, { observedGeneration, updateRevision, replicas: 1 });
 }
 
-/** Returns the geth image in the node's StatefulSet. */
 const imageOf = async (name: string) => (await get(STATEFULSETS, name))?.spec?.template.spec.containers[0]?.image;
 
 const requestImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
 
 /** Waits until the node's turn puts the new image in its StatefulSet, then records the revision. */
 async function getsImage(name: string, image: string, called: string): Promise<void> {
-  await eventually(async () => (await imageOf(name)) === image, `${name} is to run ${image}`, 30_000);
+  await eventually(
+    async () => (await imageOf(name)) === image,
+    `the StatefulSet of ${name} has image ${image}`,
+    30_000,
+  );
   await revision(name, called);
 }
 
@@ -242,7 +242,7 @@ describe('a rollout', () => {
     gateways.silent = '0xd';
     await eventually(
       async () => (await ready(VALIDATOR))?.message.includes('0xd'),
-      'it waits for the idle validator',
+      'the validator reports waiting for 0xd',
       30_000,
     );
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
@@ -294,7 +294,11 @@ describe('a rollout', () => {
   it('reverts a validator whose pod was recreated with the image that failed on another node', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
     await createPod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
-    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'that pod is gone', 30_000);
+    await eventually(
+      async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined,
+      'the pod with the failed image is gone',
+      30_000,
+    );
     await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
     const { message } = await becomes(VALIDATOR, 'RolloutWaiting');
     expect(message).toContain(`member ${MEMBER} failed`);

@@ -23,7 +23,6 @@ const HEAD = 1000;
 const validators = organizations.map((name) => identities[name].address.toLowerCase());
 const node = { ...quorumNode(), status: { address: validators[0] } } as unknown as QuorumNode;
 
-/** @param proposers addresses that proposed the recent blocks */
 function gatewaysOf(proposers: readonly string[]) {
   const answers: Record<string, unknown> = {
     istanbul_getValidators: validators,

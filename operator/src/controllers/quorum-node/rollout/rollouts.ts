@@ -35,9 +35,7 @@ const CLOSED_MS = 180_000;
  */
 const CLOSED_BEFORE_REMOVAL_MS = 15_000;
 
-/**
- * Time in which the lock alone allows stopping a node for a copy. After that, the other validators are checked again.
- */
+/** Time in which the lock alone allows stopping a node for a copy. Later, the other validators are checked again. */
 const COPY_MS = 15_000;
 
 /** Time allowed for the cache to show that a pod was stopped. */
@@ -99,10 +97,7 @@ export class Rollouts {
     await this.#lock.release(consortium, holder.node);
   }
 
-  /**
-   * Whether the node holds the lock for a requested copy of its chain data, and must have no pod until the copy is
-   * done.
-   */
+  /** Whether the node holds the lock for a copy of its chain data, and must have no pod until the copy is done. */
   async stoppedForCopy({ node, pod, copyFor, statefulSet }: NodeObservation): Promise<boolean> {
     if (copyFor === undefined) return false;
     const holder = await this.#lock.holder(node.spec.consortiumRef.name);
@@ -114,10 +109,7 @@ export class Rollouts {
     return stops || this.#deps.now().getTime() - holder.since.getTime() < COPY_MS;
   }
 
-  /**
-   * Decides the next rollout step for the node's pod, and stops the pod when it is its turn.
-   * @param blocked whether a new pod could not start, in which case nothing is stopped
-   */
+  /** @param blocked whether a new pod could not start, in which case nothing is stopped */
   async step(observation: NodeObservation, blocked: boolean): Promise<Rollout> {
     const { node } = observation;
     const id = keyString(keyOf(node));
@@ -286,7 +278,6 @@ export class Rollouts {
   }
 }
 
-/** Whether the node's turn expired while the lock was being acquired. */
 function isTurnOver({ until }: { readonly until?: Date | undefined }, now: Date): boolean {
   return until !== undefined && now > until;
 }

@@ -15,7 +15,6 @@ import type { LastStop, NodeObservation } from '../observation.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 
-/** geth's exit code when Tessera is unreachable. */
 const TESSERA_LOST = 112;
 const KILLED = 137;
 
@@ -25,12 +24,10 @@ function geth({ status }: Pod): ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === 'geth');
 }
 
-/** Returns geth's start time in RFC 3339, or undefined while it is not running. */
 export function startedAt(pod: Pod): string | undefined {
   return geth(pod)?.state?.running?.startedAt;
 }
 
-/** Reads geth's last exit from the pod status. Returns undefined if it has never exited. */
 export function stopOf(pod: Pod): Stop | undefined {
   const { state, lastState } = geth(pod) ?? {};
   const ended = state?.terminated ?? lastState?.terminated;
@@ -40,7 +37,6 @@ export function stopOf(pod: Pod): Stop | undefined {
   return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: exitMessage(ended, asked) };
 }
 
-/** Returns geth's exit for a deleted pod. It counts as unclean if geth was last seen running. */
 export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
   const observed = stopOf(pod);
   if (!geth(pod)?.state?.running) return observed;
@@ -49,9 +45,7 @@ export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
   return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
 }
 
-/**
- * Detects an exit that the operator missed: geth's start time differs from the status, and no exit was recorded since.
- */
+/** Detects a missed exit: geth's start time differs from the status, and no exit was recorded since. */
 function unobservedStop({ status }: QuorumNode, pod: Pod, observed: Stop | undefined): Stop | undefined {
   const [before, now] = [status?.startedAt, startedAt(pod)];
   if (before === undefined || now === undefined || before === now) return undefined;
@@ -94,7 +88,6 @@ export class Stops {
   readonly #latest = new Map<string, LastStop>();
   /** Highest block reported by each node. */
   readonly #blocks = new Map<string, number>();
-  /** Nodes for which a HeadLost event has been emitted. */
   readonly #headLostReported = new Set<string>();
 
   constructor(deps: ControllerDeps) {
@@ -114,10 +107,6 @@ export class Stops {
     this.#headLostReported.delete(id);
   }
 
-  /**
-   * Returns the node's last exit, and emits an event for a new unclean one. After such an exit it also verifies the
-   * head.
-   */
   async observe(observation: NodeObservation): Promise<LastStop | undefined> {
     const { node, gateway, pod } = observation;
     const id = keyString(keyOf(node));
@@ -163,10 +152,7 @@ export class Stops {
     return { ...observed, ...(blocks > 0 ? { block: blocks } : {}), headVerified: blocks === 0 };
   }
 
-  /**
-   * Verifies that the node has regained its previous height, can read its head's state, and has the same head as the
-   * other nodes.
-   */
+  /** Checks that the node has regained its height, can read its head's state, and has the same head as other nodes. */
   async #verify(
     id: string,
     { node }: NodeObservation,
@@ -197,10 +183,7 @@ export class Stops {
     return { ...last, headVerified: true };
   }
 
-  /**
-   * Reads a block's hash from every hosted node. `awaited` means that another node is ready, so the node's own hash is
-   * not enough.
-   */
+  /** `awaited` means that another node is ready, so the node's own hash is not enough. */
   async #hashes(
     node: QuorumNode,
     number: number,

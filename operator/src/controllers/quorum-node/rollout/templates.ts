@@ -29,7 +29,6 @@ export class Templates {
     this.#applied.delete(id);
   }
 
-  /** Whether new images were written to the node's StatefulSet and the cache does not show them yet. */
   hasPendingImages(id: string): boolean {
     return this.#applied.has(id);
   }
@@ -84,10 +83,7 @@ export class Templates {
     return { kind: 'underway', message: 'The node is next in the rollout.' };
   }
 
-  /**
-   * Restores the node's previous template and records the failure.
-   * @returns false if there is no other template to restore
-   */
+  /** Returns false if there is no other template to restore. */
   async rollBack(id: string, observation: NodeObservation, message: string): Promise<boolean> {
     const rolledBack = await rollBack(this.#deps, observation);
     if (rolledBack) this.#rolledBack.set(id, { template: templateKey(observation), message });
