@@ -26,7 +26,6 @@ const dnsRule = z.strictObject({
     .optional(),
 });
 
-/** An egress rule of a NetworkPolicy. */
 export type DnsRule = z.output<typeof dnsRule>;
 
 const issuerHost = z
@@ -109,9 +108,7 @@ export interface OperatorConfig {
 }
 
 /**
- * Reads the operator's settings from environment variables.
- * @param resolvConf content of the pod's /etc/resolv.conf, which supplies the cluster domain unless CLUSTER_DOMAIN is
- * set
+ * @param resolvConf content of /etc/resolv.conf, which supplies the cluster domain unless CLUSTER_DOMAIN is set
  * @throws Error that names each missing or malformed variable
  */
 export function readConfig(env: Record<string, string | undefined>, resolvConf = ''): OperatorConfig {

@@ -13,7 +13,7 @@ const SECRET_FIELDS = [
   'authorization',
 ];
 
-/** Creates a logger that writes JSON lines to stdout and redacts secrets up to two levels deep. */
+/** Writes JSON lines to stdout, and redacts secrets up to two levels deep. */
 export function createLogger(level: string): Logger {
   const paths = SECRET_FIELDS.flatMap((field) => [field, `*.${field}`, `*.*.${field}`]);
   return pino({

@@ -162,7 +162,7 @@ it('stops following a deleted namespace', async () => {
   const path = `/api/v1/namespaces/${namespace}`;
   const live = await admin.get(NAMESPACES, { name: namespace });
   await admin.send({ method: 'PUT', path: `${path}/finalize`, body: { ...live, spec: { finalizers: [] } } });
-  await eventually(async () => !informers.isFollowing(namespace), 'it is not followed any more');
+  await eventually(async () => !informers.isFollowing(namespace), 'the namespace is no longer followed');
 });
 
 it('reports the cause when a namespace does not sync in time, and keeps retrying', async () => {

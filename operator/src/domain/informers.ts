@@ -46,7 +46,6 @@ import { Informer, type InformerOptions, type InformerView } from '../runtime/in
 import { NamespacedView } from '../runtime/namespaced-view.ts';
 import { removalTaints } from './node-drain.ts';
 
-/** Types that are watched cluster-wide. */
 export const CLUSTER_WIDE: readonly ResourceType[] = [
   CONSORTIUMS,
   QUORUMNODES,
@@ -57,10 +56,7 @@ export const CLUSTER_WIDE: readonly ResourceType[] = [
   NODES,
 ];
 
-/**
- * Types that are watched per namespace, through its RoleBinding. Only objects with the operator's managed-by label are
- * cached.
- */
+/** Watched through each namespace's RoleBinding. Only objects with the operator's managed-by label are cached. */
 export const PER_NAMESPACE: readonly ResourceType[] = [
   SECRETS,
   CONFIGMAPS,
@@ -185,9 +181,7 @@ export class Informers {
     return [...this.#clusterWide].filter(([, { hasSynced }]) => !hasSynced).map(([name]) => name);
   }
 
-  /**
-   * Starts the cluster-wide caches and those of all current and future namespaces. They stop when the signal aborts.
-   */
+  /** Also starts the caches of namespaces that are added later. All stop when the signal aborts. */
   start(signal: AbortSignal): void {
     this.#signal = signal;
     for (const informer of this.#clusterWide.values()) {
@@ -209,8 +203,7 @@ export class Informers {
   }
 
   /**
-   * Starts caching a namespace's managed objects. Idempotent and cheap enough to call in every reconcile.
-   * @returns a promise that resolves when the caches have synced
+   * Caches a namespace's managed objects, and resolves once synced. Idempotent and cheap enough for every reconcile.
    * @throws Error with the cause after `timeoutMs`; the caches keep retrying, so call it again
    */
   async addNamespace(namespace: string, timeoutMs = 20_000): Promise<void> {

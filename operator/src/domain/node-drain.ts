@@ -20,9 +20,7 @@ export function removalTaints(node: KubeNode | undefined): Taint[] {
   return (node?.spec?.taints ?? []).filter(({ key }) => REMOVAL_TAINTS.has(key));
 }
 
-/**
- * Whether the Kubernetes node is being deleted, or a controller has announced its deletion. A deadline may be running.
- */
+/** The deletion is under way or announced, so a deadline may be running. */
 export function isBeingRemoved(node: KubeNode | undefined): boolean {
   return Boolean(node?.metadata.deletionTimestamp) || removalTaints(node).length > 0;
 }

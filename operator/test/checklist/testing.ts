@@ -181,7 +181,6 @@ const metrics = () =>
     ['quorum_signer_nonce_gap{account="0x1"}', 0],
   ]);
 
-/** PKCS#11 attributes of a correctly protected key. */
 export const attributes = {
   sensitive: true,
   extractable: false,

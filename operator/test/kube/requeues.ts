@@ -1,9 +1,7 @@
 import { beforeAll, vi } from 'vitest';
 import { REVISIT_PRIORITY, WorkQueue } from '../../src/runtime/queue.ts';
 
-/**
- * Makes controllers requeue five times sooner in this test file. For tests that wait for changes that no watch reports.
- */
+/** Makes controllers requeue five times sooner, for tests that wait for changes that no watch reports. */
 export function shortenRequeues(): void {
   const { add } = WorkQueue.prototype;
   beforeAll(() => {

@@ -39,7 +39,6 @@ export const TEST_IMAGES = {
   DEFAULT_SOFTHSM_IMAGE: 'test.local/softhsm:1',
 } as const;
 
-/** Installs the CRDs, deletes what earlier test files left, and creates the operator's namespace. */
 export async function prepareCluster(kubeconfig: string, operatorNamespace: string): Promise<KubeClient> {
   const api = new ApiClient(kubeconfig);
   await installCrds(api);
@@ -95,7 +94,6 @@ export function startOperator(
   return startControllers(access, { OPERATOR_NAMESPACE: namespace, ...TEST_IMAGES, ...environment }, all, gateways);
 }
 
-/** Starts an operator with only the given controllers. */
 export async function startControllers(
   access: string | KubeClient,
   environment: Record<string, string>,
@@ -147,7 +145,6 @@ export function testConsortium(name: string): UntypedObject {
   };
 }
 
-/** A namespaced custom resource in organization alpha. */
 export function testMember(consortium: string, kind: string, name: string, spec: object): UntypedObject {
   return {
     apiVersion: `${GROUP}/v1alpha1`,

@@ -52,10 +52,7 @@ afterAll(async () => {
 const live = () => admin.get(CONSORTIUMS, { name });
 const report = () => admin.get(CHECKLISTREPORTS, { name });
 
-/**
- * Runs one checklist round. Fakes `observedGeneration`, because the Consortium controller waits for nodes that never
- * start here.
- */
+/** Fakes `observedGeneration`, because the Consortium controller waits for nodes that never start here. */
 async function runRound(with_ = checklist): Promise<void> {
   const consortium = (await live())!;
   consortium.status = { ...consortium.status, observedGeneration: consortium.metadata.generation! };

@@ -3,7 +3,6 @@ import type { Reading } from '../../domain/backup/destination-checks.ts';
 import type { Observations, SubjectOf } from './observations.ts';
 import type { Requirement } from './relaxed.ts';
 
-/** The result of one control for one object. */
 export interface Verdict {
   readonly verdict: VerdictName;
   /** A sentence that stays the same while nothing changes. Changing numbers belong in `evidence`. */
@@ -11,12 +10,8 @@ export interface Verdict {
   readonly evidence: string;
   /** Time of the oldest observation behind the verdict. */
   readonly observedAt?: Date | undefined;
-  /** How to fix a Fail. */
   readonly remedy?: string;
-  /**
-   * Nothing has been observed yet, as after an operator restart or for a new pod. The previous verdict stands until its
-   * observation expires.
-   */
+  /** Not observed yet, as after an operator restart. The previous verdict stands until its observation expires. */
   readonly pending?: true;
   /** The missing requirement, if it is the only cause of the failure. */
   readonly lacks?: Requirement;
@@ -24,7 +19,6 @@ export interface Verdict {
   readonly relaxed?: true;
 }
 
-/** One control of the checklist. `verify` is a pure function from observations to a verdict. */
 export interface Control {
   readonly id: string;
   /** The requirement of the security framework. */
@@ -40,10 +34,7 @@ export interface Control {
   };
 }
 
-/**
- * Maximum ages of observations, in seconds. Cheap observations repeat every 20 s, so one may fail without changing a
- * verdict.
- */
+/** In seconds. Cheap observations repeat every 20 s, so one may fail without changing a verdict. */
 export const MAX_AGE = {
   /** Responses from gateways and the API server. */
   observation: 60,
@@ -61,7 +52,6 @@ export const MAX_AGE = {
 type Known<T> = { readonly known: true; readonly value: T; readonly at: Date };
 type NotKnown = { readonly known: false; readonly verdict: Verdict };
 
-/** Returns a reading's value, or a failing verdict if the reading is missing or failed. */
 export function read<T>(reading: Reading<T> | undefined, what: string, remedy: string): Known<T> | NotKnown {
   if (reading === undefined) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
   if ('error' in reading) {
@@ -90,7 +80,6 @@ export function lacking(
   return { ...fail(reason, remedy, evidence, ...at), lacks };
 }
 
-/** Fails because nothing has been observed yet. */
 export function pending(reason: string, remedy: string, evidence = '', ...at: readonly Date[]): Verdict {
   return { ...fail(reason, remedy, evidence, ...at), pending: true };
 }
@@ -107,10 +96,7 @@ function oldest(times: readonly Date[]): Date | undefined {
   return times.length === 0 ? undefined : new Date(Math.min(...times.map((time) => time.getTime())));
 }
 
-/**
- * Applies the control's age limit. A Pass whose observation is missing or too old becomes a Fail. So does a
- * NotApplicable that was derived from an expired observation.
- */
+/** A Pass with a missing or expired observation becomes a Fail, as does a NotApplicable with an expired one. */
 export function withAgeLimit({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, verdict: Verdict, now: Date): Verdict {
   if (maxAgeSeconds === 0 || verdict.verdict === 'Fail' || verdict.verdict === 'Attested') return verdict;
   if (verdict.verdict === 'NotApplicable' && verdict.observedAt === undefined) return verdict;
@@ -126,7 +112,6 @@ export function withAgeLimit({ maxAgeSeconds }: Pick<Control, 'maxAgeSeconds'>, 
   };
 }
 
-/** Runs the checks in order and returns the first failure, or else `otherwise()`. */
 export function firstFailure(checks: readonly (() => Verdict | undefined)[], otherwise: () => Verdict): Verdict {
   for (const check of checks) {
     const found = check();
@@ -135,7 +120,6 @@ export function firstFailure(checks: readonly (() => Verdict | undefined)[], oth
   return otherwise();
 }
 
-/** Joins items for a message and truncates a long list. */
 export function listed(items: readonly string[], most = 8): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;

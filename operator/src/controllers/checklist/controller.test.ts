@@ -23,10 +23,7 @@ const pod = (name: string, kubeNode: number, isReady = true): Pod => ({
   status: ready(isReady),
 });
 
-/**
- * Fakes a cluster with hundreds of nodes on separate hosts. Each host has a ready sensor, except the one at index
- * `blind`.
- */
+/** One node per host. Each host has a ready sensor, except the one at index `blind`. */
 function largeNetwork() {
   const nodes = Array.from({ length: SIZE }, (_, index) =>
     quorumNode({}, { name: `node-${index}`, creationTimestamp: '2026-05-01T00:00:00Z' }),

@@ -57,7 +57,6 @@ import {
 } from './report.ts';
 import { withChecklist } from './status.ts';
 
-/** Requeue delay of a consortium. */
 const INTERVAL_SECONDS = 20;
 /** Requeue delay while an ingress probe is running, so that its result is reported promptly. */
 const PROBING_INTERVAL_SECONDS = 5;
@@ -114,7 +113,6 @@ interface ChecklistOptions {
   readonly ingressProbe?: IngressProbe;
 }
 
-/** Runs the checklist for every consortium. */
 export class Checklist {
   readonly #deps: ControllerDeps;
   readonly #readings: Readings;
@@ -208,7 +206,7 @@ export class Checklist {
     return began;
   }
 
-  /** Adds the latest probe results, and records what they show about the enforcement of NetworkPolicies. */
+  /** Also records what the probe results show about the enforcement of NetworkPolicies. */
   #withProbes(first: Observations, egressAt: Date): Observations {
     const probed = <T extends NodeObservation | TesseraPodObservation>(observed: T): T =>
       observed.pod !== undefined && 'value' in observed.pod
@@ -220,9 +218,7 @@ export class Checklist {
     return { ...observed, policyBreach: this.#enforcement.breach };
   }
 
-  /**
-   * Advances the ingress probe. A failure is retried in the next round and does not block the rest of the checklist.
-   */
+  /** A failure is retried in the next round and does not block the rest of the checklist. */
   async #probeIngress(observed: Observations, rejections: ChecklistRejections): Promise<void> {
     const of = [...observed.organizations, ...observed.tesseras].map(({ namespace }) => namespace);
     const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
@@ -246,7 +242,6 @@ export class Checklist {
     return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
-  /** Records events for changed verdicts, and writes the report if it changed or its heartbeat is due. */
   async #writeReport(
     consortium: Consortium,
     report: ChecklistReportContent,
@@ -274,13 +269,12 @@ export class Checklist {
     );
   }
 
-  /** Returns the object that a row refers to. Falls back to the Consortium for organizations and deleted objects. */
+  /** Falls back to the Consortium for organizations and deleted objects. */
   #objectOf(consortium: Consortium, { kind, namespace, name }: ScopeVerdict): KubeObject {
     const type = kind === 'Consortium' ? undefined : TYPES[kind];
     return (type && this.#deps.informers.of(type).get({ namespace, name })) ?? consortium;
   }
 
-  /** Updates `status.checklist` and condition Secure of each object where they changed. */
   async #writeStatuses(
     consortium: Consortium,
     observed: Observations,

@@ -61,7 +61,6 @@ it('every verdict has a reason and every failure has a remedy', () => {
 });
 
 describe('a node that is far behind', () => {
-  /** Puts the first node 50 blocks behind. */
   const behind = () => {
     const observed = passingObservations();
     injectFault(observed, { path: 'nodes.0.status.blockNumber', value: '50' });
@@ -137,7 +136,6 @@ const OBSERVING = CONTROLS.filter(({ maxAgeSeconds }) => maxAgeSeconds > 0).map(
 it('the list of controls with an age limit is not empty', () => expect(OBSERVING).toContain('host.hardened'));
 
 describe('stale observations', () => {
-  /** Returns the passing observations, made older by `seconds`. */
   function aged(seconds: number): Observations {
     const older = (value: unknown): unknown => {
       if (value instanceof Date || value instanceof Map || typeof value !== 'object' || value === null) return value;

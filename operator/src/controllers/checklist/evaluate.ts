@@ -6,7 +6,6 @@ import { documentsOf } from './documents.ts';
 import type { Observations, Subject } from './observations.ts';
 import { isRestarting, withoutRestarting, withoutTransient } from './transient.ts';
 
-/** The verdict of one control for one object. */
 export interface Row {
   readonly control: Control;
   readonly kind: ScopeKind;
@@ -18,10 +17,7 @@ export interface Row {
   readonly verdict: Verdict;
 }
 
-/**
- * Evaluates every control for every object that it applies to. A control without such an object gets one NotApplicable
- * row.
- */
+/** A control that applies to no object gets one NotApplicable row. */
 export function evaluate(found: Observations, controls: readonly Control[] = CONTROLS): Row[] {
   const observed = withoutStale(withoutTransient(found));
   const settledNodes = withoutRestarting(observed);
@@ -79,13 +75,12 @@ function rowOf(
   ];
 }
 
-/** Marks a failure that the consortium's environment does not require to be fixed. The verdict stays Fail. */
+/** Marks a failure that Development tolerates. The verdict stays Fail. */
 function relaxedBy({ consortium }: Observations, verdict: Verdict): Verdict {
   const lets = consortium.declared.spec.environment === 'Development' && verdict.lacks !== undefined;
   return lets ? { ...verdict, relaxed: true } : verdict;
 }
 
-/** Whether a verdict is an observed failure, and not a pending one. */
 function hasFailed(verdict: Verdict | undefined): boolean {
   return verdict?.verdict === 'Fail' && !verdict.pending;
 }

@@ -16,9 +16,7 @@ export interface ChecklistEvent {
   readonly note: EventNote;
 }
 
-/**
- * Builds the events for one round's verdict changes. Failures are counted separately, so that passes do not hide them.
- */
+/** Failures are counted separately, so that passes do not hide them. */
 export function eventsOf(changes: readonly VerdictChange[]): ChecklistEvent[] {
   const failed = changes.filter(isFailure);
   const others = changes.filter((change) => !isFailure(change));

@@ -2,10 +2,9 @@ import type { ChecklistReportContent } from '@quorum-operator/common/api/checkli
 import { Gauge, type Registry } from 'prom-client';
 import { scopeName } from './report.ts';
 
-/** Latest report per consortium, for the metrics. */
+/** Latest report per consortium. */
 export type Latest = ReadonlyMap<string, ChecklistReportContent>;
 
-/** Registers `quorum_control_verdict`, which is 1 for the current verdict of each control and object. */
 export function checklistMetrics(registry: Registry, latest: Latest): void {
   const verdict: Gauge = new Gauge({
     name: 'quorum_control_verdict',

@@ -7,13 +7,9 @@ import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Reading } from '../../domain/backup/destination-checks.ts';
 
-/**
- * A resource without its status. Observations are compared with the spec, and no verdict may depend on a status that
- * the operator wrote.
- */
+/** No verdict may depend on a status that the operator wrote, so controls get resources without it. */
 export type Declared<T> = Omit<T, 'status'>;
 
-/** One container of a running pod, as the kubelet reports it. */
 export interface ContainerObservation {
   readonly name: string;
   /** The image in the pod spec. */
@@ -41,13 +37,12 @@ export interface PodObservation {
   readonly address?: string;
   readonly qosClass?: string;
   readonly containers: readonly ContainerObservation[];
-  /** Names of ephemeral (debug) containers. */
+  /** Names of debug containers. */
   readonly ephemeral: readonly string[];
   /** Names of Secrets that are mounted or read as variables. */
   readonly secrets: readonly string[];
   /** Secrets whose plaintext `privateKey` is mounted. A sealed key has a different file name. */
   readonly plainKeys: readonly string[];
-  /** Names of the pod's PVCs. */
   readonly claims: readonly string[];
   readonly serviceAccountToken: boolean;
   /** Mounts of the main container. `from` is `Memory`, `emptyDir`, `secret`, `configMap` or `claim`. */
@@ -84,9 +79,8 @@ export interface ConnectionObservation {
   readonly listed?: true;
 }
 
-/** Result of an ingress probe from an unlisted pod. */
 export interface IngressProbeObservation {
-  /** Name and namespace of the probe pod. */
+  /** Namespace and name of the probe pod. */
   readonly from: string;
   /** A connection that must succeed, to prove that the probe pod has a network. */
   readonly control: ConnectionObservation;
@@ -130,7 +124,6 @@ export interface DatabasePodObservation {
   readonly volumes: readonly VolumeObservation[];
 }
 
-/** One of the credentials with which a Tessera logs in to its vault. */
 export interface CredentialObservation {
   /** The credential in words, such as `roleId of Secret demo-alpha/vault-login`. */
   readonly what: string;
@@ -138,7 +131,6 @@ export interface CredentialObservation {
   readonly fingerprint: string;
 }
 
-/** A key that a Tessera should serve. */
 export interface KeyObservation {
   readonly name: string;
   /** Base64. Absent if the key's Secret is missing or contains no key. */
@@ -147,14 +139,12 @@ export interface KeyObservation {
   readonly createdAt?: string;
 }
 
-/** Tessera's status, as reported by the Tessera sidecar. */
 export interface TesseraStatusObservation {
   readonly reachable: boolean;
   readonly version?: string;
   readonly publicKeys?: readonly string[];
 }
 
-/** One pod of a resource. */
 export interface ReplicaObservation {
   readonly name: string;
   readonly pod?: Reading<PodObservation>;
@@ -194,7 +184,6 @@ export interface SignerObservation {
   readonly name: string;
   readonly organization: string;
   readonly declared: Declared<HsmSigner>;
-  /** Gateways that sign for this signer. */
   readonly gateways: readonly GatewayObservation[];
   /** Number of gateways omitted from the list because their pods are starting or stopping. */
   readonly restarting?: number;
@@ -235,7 +224,6 @@ export interface HostAgentObservation {
   readonly ready: boolean;
 }
 
-/** Cluster-wide observations. */
 export interface ClusterObservation {
   readonly kubeNodes?: Reading<readonly KubeNodeObservation[]>;
   readonly remoteManagement?: Reading<readonly RefusalObservation[]>;
@@ -246,14 +234,12 @@ export interface ClusterObservation {
   readonly alerts?: Reading<readonly string[] | undefined>;
 }
 
-/** A required governance document. */
 export interface DocumentObservation {
   readonly kind: 'Document';
   readonly namespace: '';
   /** The key in `spec.documents`. */
   readonly name: string;
   readonly organization: '';
-  /** Undefined if the document is not declared. */
   readonly declared: NonNullable<Consortium['spec']['documents']>['joining'];
 }
 
@@ -264,7 +250,6 @@ export interface ConsortiumObservation {
   readonly declared: Declared<Consortium>;
 }
 
-/** All observations of one consortium at one time. */
 export interface Observations {
   /** The newest breach since the operator started. */
   readonly policyBreach?: PolicyBreach | undefined;

@@ -1,4 +1,3 @@
-/** Tests that pod controls cover every pod of a Tessera, and of a signer with its own pods. */
 import { describe, expect, it } from 'vitest';
 import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
@@ -10,7 +9,6 @@ import { reportOf, withPending } from './report.ts';
 type Field<T> = { -readonly [K in keyof T]: T[K] };
 const rowsAt = (observed: Observations, id: string, name: string) =>
   evaluate(observed).flatMap(({ control, name: of, verdict }) => (control.id === id && of === name ? [verdict] : []));
-/** Copies a reading with some fields changed. */
 const changed = <T>(reading: unknown, change: object): T => {
   const { at, value } = structuredClone(reading) as { at: Date; value: object };
   return { at, value: { ...value, ...change } } as T;

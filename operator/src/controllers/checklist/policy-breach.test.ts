@@ -15,9 +15,7 @@ import { IngressProbe } from './observe/ingress-probe.ts';
 import { withPods } from './observe/probe-results.ts';
 import { reportOf, withPending } from './report.ts';
 
-/**
- * Builds fresh observations of a healthy consortium, without probe results. Each name gets its own namespaces and UIDs.
- */
+/** A healthy consortium without probe results. Each name gets its own namespaces and UIDs. */
 function observations(name: string, now: Date): Observations {
   const copy = (value: unknown, field = ''): unknown => {
     if (value instanceof Date) return field === 'at' || field === 'now' ? now : value;
@@ -31,7 +29,6 @@ function observations(name: string, now: Date): Observations {
   return { ...observed, consortium: { ...observed.consortium, name } };
 }
 
-/** Builds the cached pod for an observed one. */
 function cachedPod(observed: Observations, { name }: Key): Pod | undefined {
   const pod = withPods(observed).find((one) => one.pod.name === name)?.pod;
   const status = { podIP: pod?.address, conditions: [{ type: 'Ready', status: 'True' }] };

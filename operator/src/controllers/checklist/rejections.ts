@@ -5,10 +5,7 @@ import { withRejection } from '../../runtime/rejected-status.ts';
 import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
 import type { StatusWithChecklist } from './status.ts';
 
-/**
- * Consortium condition that exists, and is False, only while a checklist write is rejected. The network is not
- * affected.
- */
+/** Consortium condition that exists, as False, only while a checklist write is rejected. The network is unaffected. */
 export const CHECKLIST_APPLIED = 'ChecklistApplied';
 
 /** Collects the writes that the API server rejected in one round: the report, a probe Job or a status. */

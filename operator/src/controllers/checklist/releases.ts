@@ -1,4 +1,3 @@
-/** A GoQuorum release and its known vulnerabilities. */
 export interface Release {
   readonly version: string;
   /** The go-ethereum version that the release is based on. */
@@ -37,19 +36,18 @@ export const RELEASES: readonly Release[] = [
   { version: '23.4.0', base: '1.10.3', vulnerabilities: sinceBase },
 ];
 
-/** Finds the release in a client version such as `Geth/v1.10.3-stable-…(quorum-v24.4.1)/linux-amd64/go1.19`. */
+/** @param clientVersion such as `Geth/v1.10.3-stable-…(quorum-v24.4.1)/linux-amd64/go1.19` */
 export function findRelease(clientVersion: string): Release | undefined {
   // Use the last match, because an earlier one may be part of the node's name (--identity).
   const version = [...clientVersion.matchAll(/quorum-v(\d+\.\d+\.\d+)/gi)].at(-1)?.[1];
   return RELEASES.find((release) => release.version === version);
 }
 
-/** Whether a client identifies itself as the GoQuorum stand-in, which the demo uses when no images are available. */
+/** The demo uses a stand-in for GoQuorum when no images are available. */
 export function isStandIn(clientVersion: string): boolean {
   return clientVersion.startsWith('QuorumStandIn/');
 }
 
-/** Whether the release is the newest. */
 export function isCurrent(release: Release): boolean {
   return release === RELEASES[0];
 }

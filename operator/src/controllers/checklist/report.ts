@@ -12,15 +12,11 @@ export const HEARTBEAT_SECONDS = 600;
 
 /** Size limit of a report. etcd accepts 1.5 MB. */
 const MAX_BYTES = 900_000;
-/** Number of objects that a merged row names. */
 const MAX_NAMES = 20;
 /** Name suffix of a merged row. It is not valid in an object's name. */
 const MERGED_SUFFIX = ' of them';
 
-/**
- * Builds a consortium's full report, with one row per control and object.
- * @param before the previous report, which supplies `since` for unchanged rows
- */
+/** @param before the previous report, which supplies `since` for unchanged rows */
 export function reportOf(rows: readonly Row[], now: Date, before?: ChecklistReportContent): ChecklistReportContent {
   const old = byKey(before);
   const since = (id: string, scope: ScopeVerdict) => {
@@ -47,7 +43,6 @@ export function storable(report: ChecklistReportContent): ChecklistReportContent
 /**
  * Expands the merged rows of a stored report, which is all that a new operator has. Omits objects that were created
  * later or whose verdict is ambiguous.
- * @param rows the current rows
  */
 export function expandMergedRows(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
   const byControl = Map.groupBy(rows, ({ control }) => control.id);
@@ -133,7 +128,7 @@ function oldest(scopes: readonly ScopeVerdict[]): ScopeVerdict {
   return scopes.reduce((a, b) => ((a.observedAt ?? '') < (b.observedAt ?? '') ? a : b));
 }
 
-/** Returns a control's overall verdict, which is the worst of its rows. */
+/** The worst of the verdicts. */
 export function overall(verdicts: readonly VerdictName[]): VerdictName {
   for (const verdict of ['Fail', 'Attested', 'Pass'] as const) if (verdicts.includes(verdict)) return verdict;
   return 'NotApplicable';
@@ -144,7 +139,6 @@ function summaryOf(rows: readonly Row[]): ChecklistReportContent['summary'] {
   return { pass: passing, fail: failing, relaxed, attested, notApplicable };
 }
 
-/** Computes `status.checklist` from an object's rows. A Consortium uses all rows. */
 export function statusOf(rows: readonly Row[]): ChecklistStatus {
   const byId = Map.groupBy(rows, ({ control }) => control.id);
   const of = (wanted: VerdictName) =>
@@ -187,10 +181,7 @@ export function withPending(
   });
 }
 
-/**
- * Whether a previous verdict is still valid. An Attested verdict can expire too, if it partly depends on an
- * observation.
- */
+/** An Attested verdict can expire too, if it partly depends on an observation. */
 function stillCounts({ verdict, relaxed, observedAt }: ScopeVerdict, maxAgeSeconds: number, now: Date): boolean {
   if (observedAt === undefined || (verdict === 'Fail' && !relaxed)) return false;
   // An operator with a fast clock may have dated the observation in the future.
@@ -216,7 +207,6 @@ function byKey(report: ChecklistReportContent | undefined): ReadonlyMap<string, 
   );
 }
 
-/** A row's verdict and reason, without times and evidence. */
 function claim({ verdict, relaxed, reason }: ScopeVerdict): string {
   return `${verdict} ${relaxed === true} ${reason}`;
 }
@@ -250,12 +240,11 @@ export interface VerdictChange {
   readonly scope: ScopeVerdict;
 }
 
-/** A row's verdict as text, which distinguishes a relaxed Fail from a real one. */
 function outcome({ verdict, relaxed }: ScopeVerdict): string {
   return relaxed ? `relaxed ${verdict}` : verdict;
 }
 
-/** Lists the rows whose outcome changed. A Fail that becomes a relaxed Fail does not count. */
+/** A Fail that becomes a relaxed Fail does not count as a change. */
 export function verdictChanges(
   before: ChecklistReportContent | undefined,
   after: ChecklistReportContent,

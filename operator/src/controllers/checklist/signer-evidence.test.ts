@@ -1,5 +1,3 @@
-/** Tests the verdicts on a signer's keys and database when the evidence is incomplete. */
-
 import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { describe, expect, it } from 'vitest';
 import { attributes as ATTRIBUTES, NOW, passingObservations } from '../../../test/checklist/testing.ts';
@@ -11,7 +9,6 @@ import { reportOf, withPending } from './report.ts';
 const verdictOf = (observed: Observations, id: string) =>
   evaluate(observed).find(({ control }) => control.id === id)!.verdict;
 
-/** Builds observations in which every gateway reports this change to the signer status. */
 function withSignerStatus(change: Partial<SignerStatus>): Observations {
   const observed = structuredClone(passingObservations());
   for (const gateway of observed.signers[0]!.gateways) {
@@ -172,9 +169,12 @@ describe('keys with backups', () => {
       /key first.*exported/,
     ],
     ['cloned with their attributes', replaced, {}, false, 'Pass', /^all keys/],
-  ])('are evaluated correctly when %s', (_, token, attributes, attested, verdict, reason) => {
-    expect(check(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
-  });
+  ])(
+    'hsm.keys-in-hsm has the expected verdict for keys that are %s',
+    (_, token, attributes, attested, verdict, reason) => {
+      expect(check(token, attributes, attested)).toMatchObject({ verdict, reason: expect.stringMatching(reason) });
+    },
+  );
 
   it('hsm.token-lookup expects the declared replacement', () => {
     expect(check({ serial: '0001', ...replaced }, {}, false, 'hsm.token-lookup')?.verdict).toBe('Pass');

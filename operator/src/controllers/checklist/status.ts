@@ -3,18 +3,13 @@ import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { checklistReasons } from '../../domain/reasons/checklist.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 
-/** Condition that is True when no control fails. */
 export const SECURE = 'Secure';
 
 export type StatusWithChecklist = NonNullable<ResourceWithStatus['status']> & { readonly checklist: ChecklistStatus };
 
-/** Number of failing controls that a message names. */
 const MAX_NAMES = 6;
 
-/**
- * Adds the checklist and condition Secure to an object's status.
- * @returns undefined if the object's own controller has not written a status yet
- */
+/** Adds the checklist and condition Secure. Undefined until the object's own controller has written a status. */
 export function withChecklist(
   object: ResourceWithStatus,
   checklist: ChecklistStatus,
@@ -40,7 +35,6 @@ export function withChecklist(
   return { ...object.status, checklist, conditions };
 }
 
-/** Names the real failures, and separately the controls that Development does not require. */
 function whatFails({ failing, relaxed = 0, failingIds }: ChecklistStatus): string {
   const faults = failing - relaxed;
   const named = (ids: readonly string[]) =>

@@ -1,4 +1,3 @@
-/** Tests that missing observations of a restarting pod change no verdict, while observed faults do. */
 import { describe, expect, it } from 'vitest';
 import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
@@ -16,9 +15,7 @@ function changed(...changes: readonly Change[]) {
   return observations;
 }
 
-/**
- * Returns the verdict changes, as `control object`, between a healthy report and these observations `seconds` later.
- */
+/** Verdict changes, as `control object`, from a healthy report to these observations `seconds` later. */
 function events(observations: ReturnType<typeof changed>, seconds = 20): string[] {
   const before = reportOf(evaluate(passingObservations()), NOW);
   const now = later(seconds);

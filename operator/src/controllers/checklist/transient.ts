@@ -7,7 +7,6 @@ import type {
   TesseraObservation,
 } from './observations.ts';
 
-/** A subject that has pods. */
 export type WithPods = NodeObservation | TesseraObservation | SignerObservation;
 
 /**
@@ -33,7 +32,7 @@ export function isTransient({ pod, evidence }: Pick<ReplicaObservation, 'pod' | 
   return readyAt === undefined || secondsSince(readyAt, evidence?.at) < SETTLING_SECONDS;
 }
 
-/** Returns a subject's pods. For a signer these are its gateways' pods, which may belong to nodes. */
+/** For a signer these are its gateways' pods, which may belong to nodes. */
 export function podsOf(subject: WithPods): readonly ReplicaObservation[] {
   if (subject.kind === 'QuorumNode') return [subject];
   return subject.kind === 'TesseraNode' ? subject.pods : subject.gateways;
@@ -46,7 +45,7 @@ export function isRestarting(subject: Subject): boolean {
   return pods.length > 0 && pods.every(isTransient);
 }
 
-/** Removes restarting nodes from the observations. Returns undefined if there are none. */
+/** Undefined if no node is restarting. */
 export function withoutRestarting(observed: Observations): Observations | undefined {
   const nodes = observed.nodes.filter((node) => !isTransient(node));
   return nodes.length === observed.nodes.length ? undefined : { ...observed, nodes };

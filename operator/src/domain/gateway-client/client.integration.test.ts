@@ -15,7 +15,6 @@ let operator: Ca;
 let server: Server;
 let target: GatewayTarget;
 let credentials: IssuedCertificate;
-/** Requests received, in order, with the client certificate's serial number and the socket's remote port. */
 const requests: { serial: string; socket: number | undefined; body: string; url: string | undefined }[] = [];
 
 const newCa = (commonName: string) => createCa({ commonName, now, days: 1 });

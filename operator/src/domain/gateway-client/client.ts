@@ -11,7 +11,6 @@ import { GatewayError } from './errors.ts';
 /** Timeout for evidence requests. The gateway's self-tests take seconds on a busy host. */
 const EVIDENCE_MS = 15_000;
 
-/** A gateway's address and the identity that it must prove. */
 export interface GatewayTarget {
   /** The pod's IP address. A Service would hide pods that are not ready. */
   readonly address: string;
@@ -44,7 +43,7 @@ interface Pool {
   readonly agent: Agent;
 }
 
-/** Mutual TLS client for the ops port of gateways and Tessera sidecars. */
+/** Mutual TLS client for the ops port of gateways and Tessera sidecars. Failed requests throw GatewayError. */
 export class GatewayClient {
   readonly #options: GatewayClientOptions;
   readonly #pools = new Map<string, Pool>();
@@ -57,41 +56,33 @@ export class GatewayClient {
     this.#maxResponseBytes = options.maxResponseBytes ?? 4 * 1024 * 1024;
   }
 
-  /** Reads the node's status. @throws GatewayError */
   async status(target: GatewayTarget): Promise<NodeStatus> {
     return this.#json<NodeStatus>(target, 'GET', '/status');
   }
 
-  /** Reads which issuers the gateway has loaded, and which still lack keys. @throws GatewayError */
   async issuers(target: GatewayTarget): Promise<IssuersStatus> {
     return this.#json<IssuersStatus>(target, 'GET', '/issuers');
   }
 
-  /** Reads Tessera's status from the Tessera sidecar. @throws GatewayError */
   async tesseraStatus(target: GatewayTarget): Promise<TesseraStatus> {
     return this.#json<TesseraStatus>(target, 'GET', '/status');
   }
 
-  /** Reads the sidecar's checklist evidence, such as the pod's processes. @throws GatewayError */
   async evidence(target: GatewayTarget): Promise<Evidence> {
     return this.#json<Evidence>(target, 'GET', '/evidence', undefined, EVIDENCE_MS);
   }
 
-  /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. @throws GatewayError */
+  /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. */
   async reach(target: GatewayTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
     return this.#json<readonly ReachEvidence[]>(target, 'POST', '/reach', { targets }, EVIDENCE_MS);
   }
 
-  /** Reads metrics in Prometheus text format. @throws GatewayError */
+  /** Prometheus text format. */
   async metrics(target: GatewayTarget): Promise<string> {
     return this.#call(target, 'GET', '/metrics');
   }
 
-  /**
-   * Calls one of the consensus and peer methods that the ops port allows.
-   * @returns the JSON-RPC result
-   * @throws GatewayError, of kind `rpc` if the node returned an error
-   */
+  /** Returns the JSON-RPC result. An error from the node becomes a GatewayError of kind `rpc`. */
   async consensus(target: GatewayTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
     const response = await this.#json<ConsensusResponse>(target, 'POST', '/consensus', { method, params });
     if ('error' in response) {
@@ -103,7 +94,6 @@ export class GatewayClient {
     return response.result;
   }
 
-  /** Closes all connections. */
   async close(): Promise<void> {
     const pools = [...this.#pools.values()];
     this.#pools.clear();

@@ -6,10 +6,7 @@ import type { ClientCredentials } from './client.ts';
 /** Cache lifetime of the certificate. It is renewed weeks before it expires. */
 const CACHE_MS = 60_000;
 
-/**
- * Returns a function that reads the operator's client certificate from its Secret, for GatewayClient. A missing Secret
- * is not cached, because no request works without it.
- */
+/** A missing Secret is not cached, because no request works without the operator's client certificate. */
 export function operatorCredentials(
   client: Pick<KubeClient, 'get'>,
   namespace: string,

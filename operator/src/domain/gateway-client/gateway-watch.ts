@@ -5,7 +5,6 @@ import { GatewayError } from './errors.ts';
 /** Polling intervals for a gateway. A more recent response is reused. */
 export const POLL_MS = { ready: 25_000, notReady: 1_500 } as const;
 
-/** Caches the latest status of each node's gateway. */
 export class GatewayWatch {
   readonly #gateways: Pick<GatewayClient, 'status'>;
   readonly #now: () => Date;
@@ -16,12 +15,7 @@ export class GatewayWatch {
     this.#now = now;
   }
 
-  /**
-   * Returns the cached status, or requests it again if it is too old.
-   * @param node key of the node
-   * @param podUid a response from another pod is never reused
-   * @param maxAgeMs see POLL_MS
-   */
+  /** Reuses a status younger than `maxAgeMs` (see POLL_MS), but never one from another pod. */
   async read(node: string, podUid: string, target: GatewayTarget, maxAgeMs: number): Promise<GatewayReading> {
     const known = this.#readings.get(node);
     if (known?.pod === podUid && this.#now().getTime() - known.reading.at.getTime() < maxAgeMs) return known.reading;
@@ -51,7 +45,6 @@ export class GatewayWatch {
   }
 }
 
-/** The latest status response of a node's gateway. */
 export interface GatewayReading {
   readonly at: Date;
   readonly status?: NodeStatus | undefined;

@@ -43,7 +43,6 @@ export type SignerDatabase =
     }
   | { readonly kind: 'embedded' };
 
-/** The gateway's signing settings. */
 export interface GatewaySigner {
   readonly name: string;
   readonly accounts: readonly {
@@ -62,7 +61,6 @@ export interface GatewaySigner {
   /** The token or token user whose key signs the audit log's checkpoints. */
   readonly service?: { readonly label: string; readonly serial: string; readonly keyId: string } | undefined;
   readonly database: SignerDatabase;
-  /** Default and maximum lifetime of user sessions. */
   readonly sessions: { readonly defaultSeconds: number; readonly maxSeconds: number };
   readonly anchor?: { readonly account?: string | undefined; readonly everySeconds: number } | undefined;
 }
@@ -86,7 +84,6 @@ export interface GatewayPlan {
   };
   readonly tracing?: GatewayConfig['tracing'];
   readonly signer?: GatewaySigner | undefined;
-  /** The node's TesseraNode. */
   readonly transactionManager?: { readonly name: string; readonly url: string } | undefined;
 }
 
@@ -221,7 +218,7 @@ function databaseConfig(database: SignerDatabase): NonNullable<GatewayConfigInpu
   };
 }
 
-/** Label that selects a node's gateway configuration Secrets, including old ones. */
+/** Selects a node's gateway configuration Secrets, including old ones. */
 export const GATEWAY_CONFIG_LABEL = 'quorum-operator.io/config';
 
 /** The hash leaves out the issuers: gateways reload them from another Secret, so a change must not restart a pod. */
@@ -230,8 +227,8 @@ export function gatewayConfigName(gateway: string, config: GatewayConfigInput): 
 }
 
 /**
- * Builds the immutable Secret `<node>-door-<hash>`. A new configuration gets a new name and so changes the pod
- * template. A running pod's configuration never changes, and the rollout restarts pods in a safe order.
+ * The Secret is immutable. A new configuration gets a new name and so changes the pod template. A running pod's
+ * configuration never changes, and the rollout restarts pods in a safe order.
  */
 export function gatewayConfigSecret(frame: NodeFrame, plan: GatewayPlan): Secret {
   const config = gatewayConfig(frame, plan);

@@ -1,5 +1,3 @@
-/** Reads the inputs of a gateway's configuration: the member directory, the genesis and the other gateways. */
-
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -20,12 +18,10 @@ export interface GenesisReading {
   readonly chainId: number;
   /** Decimal string. */
   readonly gasLimit: string;
-  /** Whether the ConfigMap stores the genesis compressed. */
   readonly compressed?: boolean | undefined;
   readonly effective?: EffectiveConfiguration | undefined;
 }
 
-/** Reads the genesis that the Consortium controller stored. */
 export function readGenesis(configMap: ConfigMap | undefined): GenesisReading | undefined {
   const text = storedGenesis(configMap);
   const configHash = configMap?.data?.configHash;
@@ -37,7 +33,6 @@ export function readGenesis(configMap: ConfigMap | undefined): GenesisReading | 
   return { configMap: name, uid, sha256, configHash, chainId, gasLimit, compressed, effective };
 }
 
-/** Reads the member directory that the Consortium controller wrote. */
 export function readDirectory(configMap: ConfigMap | undefined): MemberDirectory | undefined {
   const text = configMap?.data?.[MEMBERS_KEY];
   return text === undefined ? undefined : parseDirectory(text);

@@ -1,4 +1,3 @@
-/** Reports the state of issuer keys in the status of a QuorumNode or HsmSigner. */
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { removeCondition, setCondition } from '../../runtime/conditions.ts';
 import { issuerReasons } from '../reasons/issuers.ts';
@@ -48,7 +47,6 @@ function fetchProblem({ field, keys, fetch }: IssuerReading): Problem | undefine
   };
 }
 
-/** Sets condition IssuerKeysReady, or removes it if no issuer's keys are fetched. */
 export function withIssuerKeysCondition(
   conditions: readonly Condition[],
   issuers: readonly IssuerReading[],

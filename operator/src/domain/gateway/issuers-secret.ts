@@ -12,7 +12,6 @@ import { base64Values, manifest } from '../workload/manifest.ts';
 export const ISSUERS_KEY = 'issuers.json';
 const FETCHES_KEY = 'fetches.json';
 
-/** Outcome of the last fetch of an issuer's keys. */
 const fetchOutcome = z.object({
   issuer: z.string(),
   reason: z.enum(['JwksFetched', 'JwksFetchFailed', 'JwksHostNotAllowed']),

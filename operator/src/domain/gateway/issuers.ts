@@ -1,4 +1,3 @@
-/** The token issuers of a gateway and their keys. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
@@ -20,7 +19,6 @@ export interface DeclaredIssuer {
   readonly field: string;
 }
 
-/** A token issuer and its keys. */
 export interface IssuerReading {
   readonly issuer: string;
   readonly audience: string;
@@ -54,10 +52,7 @@ function declared(
   return issuers.map((spec, index) => ({ spec, audience: spec.audience ?? byDefault, field: field(index) }));
 }
 
-/**
- * Reads the keys of each issuer without contacting it. Fetched keys come from the Secret that the issuers controller
- * writes.
- */
+/** Contacts no issuer. Fetched keys come from the Secret that the issuers controller writes. */
 export function readIssuers(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   { metadata }: QuorumNode | HsmSigner,
@@ -78,7 +73,6 @@ export function readIssuers(
   );
 }
 
-/** Reads the keys in `jwks` or `jwksConfigMapRef`. */
 export async function readSuppliedKeys(client: KubeClient, namespace: string, spec: IssuerSpec): Promise<JwksReading> {
   const reference = spec.jwksConfigMapRef;
   if (!reference) return readJwks(spec.jwks ?? '', 'The field jwks');
@@ -98,7 +92,6 @@ export async function readConfigMapText(
   return configMap?.data?.[key] ?? (binary && asciiText(Buffer.from(binary, 'base64')));
 }
 
-/** Converts issuers to their form in door.json, omitting those without keys. */
 export function configuredIssuers(readings: readonly IssuerReading[]): GatewayConfig['issuers'] {
   return readings.flatMap(({ issuer, audience, rules, keys }) =>
     keys.kind === 'ok' ? [{ issuer, audience, ...rules, jwks: keys.jwks }] : [],

@@ -1,5 +1,3 @@
-/** The init containers of a pod that loads a PKCS#11 module. */
-
 import { HSM_DAEMON, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from '../workload/hardened-command.ts';
@@ -8,7 +6,6 @@ import { containerResources, type Environment } from '../workload/resources.ts';
 import { containerSecurityContext } from '../workload/security.ts';
 import { daemonMounts, type ModulePlan, moduleFile, moduleMounts } from './module.ts';
 
-/** Builds the init containers that copy the module and start its daemon, if it has one. */
 export function moduleContainers(environment: Environment, plan: ModulePlan): Container[] {
   return [moduleContainer(environment, plan), ...daemonContainers(environment, plan)];
 }
@@ -54,10 +51,7 @@ function daemonContainers(environment: Environment, plan: ModulePlan): Container
   ];
 }
 
-/**
- * Builds the init containers of a Job that uses the module once. The Job waits for the daemon, because each retry is a
- * new pod that would race it again.
- */
+/** A Job waits for the HSM daemon, because each retry is a new pod that would race the daemon again. */
 export function jobInitContainers(environment: Environment, plan: ModulePlan, sidecarImage: string): Container[] {
   const wait: Container = {
     name: 'hsm-wait',

@@ -1,5 +1,3 @@
-/** A signer's PKCS#11 module, as needed by the token Job and the signing pods. */
-
 import { basename } from 'node:path';
 import { DEFAULT_CONFIG_PATH } from '@quorum-operator/common/api/hsm-module.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -13,7 +11,6 @@ export interface ModulePlan extends ModuleSettings {
   readonly image: string;
 }
 
-/** Module settings without the image. */
 export interface ModuleSettings {
   /** Path of the module in its image. */
   readonly path: string;
@@ -27,7 +24,6 @@ export interface ModuleSettings {
   /** Empty directories that the module and the daemon share. */
   readonly writablePaths?: readonly string[] | undefined;
   readonly daemon?: HsmSigner['spec']['module']['daemon'];
-  /** Environment variables for the process that loads the module. */
   readonly environment: Readonly<Record<string, string>>;
   readonly egress: readonly PolicyRule[];
   readonly softhsm: boolean;
@@ -35,15 +31,12 @@ export interface ModuleSettings {
   readonly signTimeoutMs: number;
 }
 
-/** Mount paths of the module and its configuration. */
 export const modulePaths = {
   module: '/etc/quorum/hsm',
   config: DEFAULT_CONFIG_PATH,
 } as const;
 
-/**
- * Default session counts. SoftHSM is limited by the host's cores. A device needs more sessions to hide network latency.
- */
+/** Defaults. SoftHSM is limited by the host's cores. A device needs more sessions to hide network latency. */
 const SESSIONS = { softhsm: 8, device: 64 } as const;
 
 /** @throws Error if the spec names no image and there is no default */
@@ -83,7 +76,6 @@ export function moduleSettings(signer: HsmSigner): ModuleSettings {
   };
 }
 
-/** Path of the copied module inside a container. */
 export function moduleFile({ path }: Pick<ModulePlan, 'path'>): string {
   return `${modulePaths.module}/${basename(path)}`;
 }
@@ -105,7 +97,6 @@ export function moduleVolumes(plan: ModuleSettings): Volume[] {
   ];
 }
 
-/** Mounts of a container that loads the module. */
 export function moduleMounts(plan: ModuleSettings): VolumeMount[] {
   return [
     { name: 'hsm-module', mountPath: modulePaths.module, readOnly: true },
@@ -137,10 +128,7 @@ export function daemonProcesses(plan: ModuleSettings | undefined): { container: 
   return plan?.daemon ? [{ container: HSM_DAEMON, uid: uids.hsmDaemon }] : [];
 }
 
-/**
- * Whether the module is SoftHSM, whose token files are stored as an archive in a Secret. Any other module uses a
- * device.
- */
+/** SoftHSM's token files are stored as an archive in a Secret. Any other module uses a device. */
 export function isSoftHsm(signer: HsmSigner): boolean {
   return signer.spec.module.path.includes('softhsm');
 }

@@ -7,13 +7,9 @@ import { stableJson } from '../workload/hash.ts';
 import { manifest } from '../workload/manifest.ts';
 import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
 
-/** ConfigMap key that lists the organization's other gateways. */
 export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 
-/**
- * Renders `doors.json`: the organization's other gateways, which a gateway fails over to when its geth is down or
- * behind.
- */
+/** The organization's other gateways, which a gateway fails over to when its geth is down or behind. */
 export function gatewaysJson(gateways: readonly OtherGateway[]): string {
   const sorted = [...gateways].sort((a, b) => (a.name < b.name ? -1 : 1));
   return stableJson({
@@ -21,12 +17,9 @@ export function gatewaysJson(gateways: readonly OtherGateway[]): string {
   });
 }
 
-/** ConfigMap key that identifies the members, for the gateway's events and metrics. */
 export const MEMBERS_KEY = 'members.json';
 
-/**
- * Renders `members.json`: the network's nodes by public key and address, which the ledger observer uses to name them.
- */
+/** The network's nodes by public key and address, so that the gateway's events and metrics can name them. */
 export function membersJson(directory: MemberDirectory): string {
   const known = membersOf.get(directory);
   if (known !== undefined) return known;
@@ -41,10 +34,7 @@ export function membersJson(directory: MemberDirectory): string {
 /** Cache by directory. A directory is immutable and shared by all nodes of a network. */
 const membersOf = new WeakMap<MemberDirectory, string>();
 
-/**
- * Builds ConfigMap `<node>-peers`. It is mounted as a directory, so that geth and the gateway see changed peer lists
- * without a restart. Adding or removing a node must not restart the others.
- */
+/** Mounted as a directory, so that geth and the gateway see changed peer lists without a restart. */
 export function peersConfigMap(
   frame: NodeFrame,
   directory: MemberDirectory,

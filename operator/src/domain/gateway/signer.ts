@@ -1,5 +1,3 @@
-/** The signer settings of a gateway, in a node pod or in its own Deployment. */
-
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import { databasePeers } from '../workload/database-pods.ts';
@@ -18,7 +16,7 @@ export function keyOpeningUrl(signer: string, namespace: string): string {
   return `https://${objectNames.signerOps(signer)}.${namespace}.svc:${ports.ops}`;
 }
 
-/** Returns the NetworkPolicy peers and port of the signer's database, or undefined if it is embedded. */
+/** Undefined for an embedded database. */
 export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: number } | undefined {
   const { provision, postgres } = signer.spec.database;
   if (provision) {
@@ -28,7 +26,7 @@ export function databaseAccess(signer: HsmSigner): { peers: PolicyPeer[]; port: 
   return postgres && { peers: databasePeers({ postgres }), port: postgres.port };
 }
 
-/** Builds a gateway's signing settings. @throws Error if the signer has no token yet */
+/** @throws Error if the signer has no token yet */
 export function gatewaySigner(signer: HsmSigner): GatewaySigner {
   const { token, accounts } = signer.status ?? {};
   if (!token || !accounts) throw new Error(`HsmSigner ${signer.metadata.name} has no token yet`);
@@ -76,10 +74,7 @@ function signerDatabase(signer: HsmSigner): SignerDatabase {
   };
 }
 
-/**
- * Collects the Secrets, ConfigMaps and volumes that a signing pod mounts.
- * @param claim the PVC of an embedded database
- */
+/** @param claim the PVC of an embedded database */
 export function signerVolumesFor(
   signer: HsmSigner,
   defaultModuleImage: string | undefined,

@@ -1,8 +1,6 @@
-/** Defaults for the names that an HsmSigner's spec may omit. */
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 
-/** Name of the Secret with the PINs. */
 export function pinSecretName(signer: HsmSigner): string {
   return signer.spec.token.pinSecretRef?.name ?? objectNames.pin(signer.metadata.name);
 }

@@ -1,5 +1,3 @@
-/** Volumes and mounts that a signing gateway needs. */
-
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { EnvVar, Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
@@ -26,7 +24,6 @@ export interface SignerVolumes {
   readonly databasePassword?: DatabasePassword | undefined;
   /** ConfigMap and key with the database server's CA, if it is not the organization's. */
   readonly databaseCa?: { readonly name: string; readonly key: string } | undefined;
-  /** PVC of an embedded database. */
   readonly embeddedDatabaseClaim?: string | undefined;
 }
 

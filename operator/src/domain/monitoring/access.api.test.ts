@@ -42,7 +42,7 @@ afterAll(async () => {
 it('each organization allows only the monitoring namespace to reach the ops port', async () => {
   for (const organization of ['alpha', 'bravo']) {
     const key = { namespace: `${name}-${organization}`, name: 'allow-monitoring' };
-    await eventually(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the policy is there');
+    await eventually(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the NetworkPolicy exists');
     const policy = await client.get(NETWORKPOLICIES, key);
     expect(policy!.spec.ingress).toEqual([
       {
@@ -59,14 +59,14 @@ it('Prometheus gets a monitoring certificate that every organization accepts, an
   await eventually(async () => {
     const bundle = await client.get(CONFIGMAPS, { ...where, name: MONITORING_CA });
     return certificatesOf(String(bundle?.data?.['ca.crt'] ?? '')).length >= 2;
-  }, 'both authorities are in the bundle');
+  }, 'both CAs are in the bundle');
   const secret = await client.get(SECRETS, { ...where, name: MONITORING_SECRET });
   const { raw } = new X509Certificate(secretText(secret, 'tls.crt')!);
   for (const organization of ['alpha', 'bravo']) {
     const namespace = `${name}-${organization}`;
     const text = async (configMap: string) => {
       const found = async () => (await client.get(CONFIGMAPS, { namespace, name: configMap }))?.data?.['ca.crt'];
-      await eventually(async () => (await found()) !== undefined, `${configMap} is there`);
+      await eventually(async () => (await found()) !== undefined, `${configMap} exists`);
       return String(await found());
     };
     const trusted = { operatorCa: await text('operator-ca'), organizationCa: await text('organization-ca') };

@@ -28,10 +28,7 @@ export interface MonitoringDeps extends CertificateDeps {
  */
 export const MONITORING_URI = certificateUri('operator', 'operator', 'monitoring', 'prometheus');
 
-/**
- * Reconciles the monitoring Secret and ConfigMap, if a monitoring namespace is configured. Call it after the operator's
- * CA exists.
- */
+/** Call only after the operator's CA exists. */
 export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void> {
   const { namespace, monitoringNamespace } = deps.config;
   if (monitoringNamespace === undefined) return;

@@ -15,18 +15,12 @@ import { attestationEnds } from '../directory/attestations.ts';
 type CustomResource = Consortium | QuorumNode | TesseraNode | HsmSigner | QuorumBackup;
 
 export interface ResourceSources {
-  /** Custom resources of all kinds. */
   resources(): readonly CustomResource[];
-  /** Pods in the organizations' namespaces. */
   pods(): readonly Pod[];
 }
 
 const value = { True: 1, False: 0, Unknown: -1 } as const;
 
-/**
- * Registers gauges for the conditions of resources, failed container exits, the expiry of attestations and documents,
- * and each chain's timeouts.
- */
 export function resourceMetrics(registry: Registry, { resources, pods }: ResourceSources): void {
   const registers = [registry];
   const consortiums = () => resources().filter((resource) => resource.kind === 'Consortium');
@@ -119,10 +113,7 @@ function resourceLabels(resource: CustomResource): Record<string, string> {
   };
 }
 
-/**
- * Lists the containers whose last exit code was not 0. A program that does not handle SIGTERM exits with 143, but geth
- * handles it and exits with 0.
- */
+/** A program that does not handle SIGTERM exits with 143, but geth handles it and exits with 0. */
 function failures({ status }: Pod): { container: string; exitCode: number; seconds: number }[] {
   const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   return all.flatMap(({ name, state, lastState }) => {

@@ -7,8 +7,5 @@ export const TRUSTS_ANNOTATION = `${GROUP}/trusts`;
 /** On ConfigMap `members-ca`: a JSON object that maps each organization to its CAs, in the format of TRUSTS_ANNOTATION. */
 export const MEMBER_CAS_ANNOTATION = `${GROUP}/member-cas`;
 
-/**
- * Name of the Certificate and Secret from which the operator learns a cert-manager issuer's CA. The certificate grants
- * no access.
- */
+/** Certificate and Secret from which the operator learns a cert-manager issuer's CA. They grant no access. */
 export const ISSUER_PROBE_NAME = 'organization-ca-probe';

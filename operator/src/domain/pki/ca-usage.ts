@@ -1,5 +1,3 @@
-/** Finds the Secrets and pods that still use a certificate of a given CA. */
-
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -10,10 +8,7 @@ import { isOfBackup, secretText } from './secrets.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'informers'>;
 
-/**
- * Lists the Secrets with a certificate from the previous CA, and the pods that still use a certificate they read at
- * startup.
- */
+/** Secrets with a certificate from the previous CA, and pods that still use a certificate they read at startup. */
 export function objectsUsingCa(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
   const shown = leaves(deps, namespaces);
   const old = shown.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
@@ -34,10 +29,7 @@ export function objectsUsingCa(deps: GatherDeps, previous: string, namespaces: r
   ];
 }
 
-/**
- * Lists the Secrets with leaf certificates. A backup's certificate counts only while its pod runs, or a one-off backup
- * would block a rotation forever.
- */
+/** A backup's certificate counts only while its pod runs, or a one-off backup would block a rotation forever. */
 export function leaves(deps: GatherDeps, namespaces: readonly string[]): Secret[] {
   return namespaces
     .flatMap((namespace) => deps.informers.of(SECRETS).list(namespace))

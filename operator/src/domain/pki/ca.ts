@@ -36,14 +36,12 @@ export interface CaState {
   readonly handled?: string | undefined;
 }
 
-/** A CA that signs leaf certificates, with the bundle that their holders must trust. */
 export interface IssuingCa extends Ca {
   /** PEM of all trusted CAs, with the issuing CA first. Defaults to the issuing CA alone. */
   readonly bundle?: string | undefined;
 }
 
 /**
- * Reads a CA's Secret.
  * @returns undefined if `tls.crt` or `tls.key` is missing
  * @throws Error if the content is unusable; the message quotes no key
  */
@@ -72,12 +70,12 @@ export function caState(secret: Secret): CaState | undefined {
   };
 }
 
-/** Returns the CAs to trust, with the issuing CA first. */
+/** The issuing CA comes first. */
 export function trustBundle(state: Pick<CaState, 'current' | 'next' | 'previous'>): string {
   return bundle([state.current, state.next ?? '', state.previous ?? '']);
 }
 
-/** Returns the CAs to trust, oldest first, so that the order does not change when the new CA starts issuing. */
+/** Oldest first, so that the order does not change when the new CA starts issuing. */
 export function stableTrustBundle(state: Pick<CaState, 'current' | 'next' | 'previous'>): string {
   const all = certificatesOf(trustBundle(state));
   // A single certificate needs no parsing.
@@ -91,7 +89,6 @@ export function bundle(pems: readonly string[]): string {
   return [...new Set(pems.flatMap(certificatesOf))].join('');
 }
 
-/** Reads the issuing CA and the trust bundle from a Secret. */
 export function issuingCa(secret: Secret | undefined): IssuingCa | undefined {
   const pair = tlsPair(secret);
   if (!pair) return undefined;
@@ -147,7 +144,6 @@ export function caPatch(secret: Secret, change: CaChange): object {
   }
 }
 
-/** Backdates the Secret's CA certificates that are not yet valid. Returns them by Secret key. */
 function backdatedCertificates(secret: Secret, now: Date): Record<string, string> {
   const pairs = [
     ['tls.crt', 'tls.key'],

@@ -20,7 +20,6 @@ import { secretData, secretText, tlsPair } from './secrets.ts';
 const start = new Date('2026-03-01T00:00:00Z');
 const day = 86_400_000;
 
-/** In-memory Secrets behind the client and applier interfaces. Counts writes. */
 class Secrets implements OperatorCaDeps {
   readonly objects = new Map<string, Secret>();
   readonly configMaps = new Map<string, ConfigMap>();

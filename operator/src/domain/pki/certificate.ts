@@ -36,10 +36,7 @@ export {
   type EnsuredCertificate,
 } from './request.ts';
 
-/**
- * A certificate's validity may exceed the requested lifetime by this much, because `notBefore` is backdated for clock
- * skew.
- */
+/** Validity may exceed the requested lifetime by this much, because `notBefore` is backdated for clock skew. */
 const LIFETIME_TOLERANCE_MS = 10 * 60_000;
 
 /**
@@ -88,10 +85,7 @@ function commonNameOf(secret: Secret): string | undefined {
   }
 }
 
-/**
- * Creates a first certificate without reading the Secret. If the cache lagged and the Secret exists, it is checked as
- * usual.
- */
+/** Does not read the Secret first. If the cache lagged and the Secret exists, it is checked as usual. */
 async function issueFirst(
   deps: CertificateDeps,
   request: CertificateRequest,
@@ -105,7 +99,6 @@ async function issueFirst(
     : renew(deps, request, ca, object);
 }
 
-/** Keeps the Secret's certificate if it is valid, or else issues a new one. */
 async function renew(
   deps: CertificateDeps,
   request: CertificateRequest,
@@ -134,7 +127,6 @@ function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate,
   );
 }
 
-/** Finds the CA or cert-manager issuer that the Consortium controller set up for a namespace. */
 async function certificateSource(
   deps: Pick<CertificateDeps, 'client' | 'informers'>,
   { namespace, caNamespace = namespace }: CertificateRequest,
@@ -150,9 +142,7 @@ async function certificateSource(
   );
 }
 
-/**
- * Reads a Secret from the cache, or else from the API server, so that a lagging cache cannot cause a second issuance.
- */
+/** Falls back to the API server, so that a lagging cache cannot cause a second issuance. */
 async function readSecret(deps: Pick<CertificateDeps, 'client' | 'informers'>, key: Key): Promise<Secret | undefined> {
   return deps.informers?.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }

@@ -5,7 +5,6 @@ import type { EnsuredCertificate } from './request.ts';
 import { type CertificateStatus, certificateEntries } from './status.ts';
 import type { UserCertificate } from './user-certificate.ts';
 
-/** Reasons of condition CertificatesValid, shared by all kinds. */
 export const certificateReasons = {
   CertificatesValid: 'CertificatesValid',
   /** A certificate is still valid, but was not replaced in time. */
@@ -19,7 +18,6 @@ export const certificateReasons = {
 
 type CertificateReason = (typeof certificateReasons)[keyof typeof certificateReasons];
 
-/** State of the certificates of a QuorumNode, TesseraNode or HsmSigner. */
 export interface CertificateView {
   readonly owner: Pick<KubeObject, 'metadata'>;
   readonly now: Date;
@@ -42,7 +40,7 @@ function warningMs(given: UserCertificate | undefined): number {
   return given?.kind === 'usable' && given.renewed ? 6 * DAY_MS : 21 * DAY_MS;
 }
 
-/** Computes condition CertificatesValid. The message names the Secrets with the most serious problem. */
+/** The message names the Secrets with the most serious problem. */
 export function certificatesValid(view: CertificateView): Omit<NewCondition, 'observedGeneration'> {
   const { problem, given = [] } = view;
   const broken = given.flatMap((one) =>

@@ -37,7 +37,6 @@ const secretOf = (data: Record<string, string>): Secret => ({
 const decide = (state: RotationView['state']) =>
   decideRotation({ state, now, spreadMs: 600_000, untrusting: [], holding: [], awaited: [] });
 
-/** Fakes controller dependencies with in-memory Secrets. */
 function cluster(time: Date) {
   const secrets = new Map<string, Secret>();
   const put = async (_: ResourceType, object: Secret) => {

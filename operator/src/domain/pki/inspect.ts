@@ -74,15 +74,12 @@ export function needsRenewal(certificate: Pick<CertificateFields, 'notBefore' | 
   return now >= renewalTime(certificate);
 }
 
-/** Seconds from now until the time, at least 1 and at most a day, so that timers stay in range and a changed clock is noticed. */
+/** From 1 second to a day, so that timers stay in range and a changed clock is noticed. */
 export function secondsUntil(time: Date, now: Date): number {
   return Math.min(86_400, Math.max(1, Math.ceil((time.getTime() - now.getTime()) / 1000)));
 }
 
-/**
- * Whether a certificate has exactly the requested names, addresses, URIs and usages, in any order, and the requested
- * key type.
- */
+/** Names, addresses, URIs and usages must match exactly, in any order. */
 export function matchesSubject(facts: CertificateFields, subject: CertificateSubject): boolean {
   return (
     facts.commonName === subject.commonName &&
@@ -97,10 +94,7 @@ export function matchesSubject(facts: CertificateFields, subject: CertificateSub
   );
 }
 
-/**
- * Whether the first certificate of `caPem` signed the first certificate of `leafPem`, and the key matches the leaf.
- * Memoized.
- */
+/** Whether the CA signed the leaf and the key matches it. Uses the first certificate of each PEM. Memoized. */
 export function isValidPair(leafPem: string, keyPem: string, caPem: string): boolean {
   return checkPair(JSON.stringify([leafPem, keyPem, caPem]));
 }
@@ -128,7 +122,7 @@ export function certificatesOf(pem: string): string[] {
   );
 }
 
-/** Returns the first 16 hex digits of a certificate's SHA-256, which identify it in messages and annotations. */
+/** The first 16 hex digits of the SHA-256, which identify a certificate in messages and annotations. */
 export function shortFingerprint(pem: string): string {
   return createHash('sha256')
     .update(pemBytes(firstCertificate(pem)))
@@ -136,7 +130,7 @@ export function shortFingerprint(pem: string): string {
     .slice(0, 16);
 }
 
-/** Whether the first certificate of `caPem` signed the first certificate of `leafPem`. */
+/** Uses the first certificate of each PEM. */
 export function issuedBy(leafPem: string, caPem: string): boolean {
   try {
     const leaf = new NodeCertificate(firstCertificate(leafPem));

@@ -7,7 +7,6 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
  */
 export const LIFETIME_ANNOTATION = `${GROUP}/certificate-life`;
 
-/** Default lifetime of a leaf certificate. */
 const DEFAULT_DAYS = 90;
 
 const DAY_SECONDS = 86_400;
@@ -19,10 +18,8 @@ const LONGEST_SECONDS = 365 * DAY_SECONDS;
 export type RequestedLifetime =
   | { readonly kind: 'default' }
   | { readonly kind: 'days'; readonly days: number }
-  /** `message` describes the problem with the annotation. */
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** Parses the lifetime annotation of a certificate's owner. */
 export function requestedLifetime(owner: Pick<KubeObject, 'metadata'> | undefined): RequestedLifetime {
   const text = owner?.metadata.annotations?.[LIFETIME_ANNOTATION];
   if (text === undefined || text === '') return { kind: 'default' };
@@ -33,9 +30,6 @@ export function requestedLifetime(owner: Pick<KubeObject, 'metadata'> | undefine
   return { kind: 'invalid', message };
 }
 
-/**
- * Returns a new certificate's lifetime in days: from the request, or else the owner's annotation, or else the default.
- */
 export function lifetimeDays({
   days,
   owner,

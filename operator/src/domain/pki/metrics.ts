@@ -5,13 +5,11 @@ import { isOfBackup, secretText } from './secrets.ts';
 import type { CertificateStatus } from './status.ts';
 
 interface CertificateSources {
-  /** Secrets of all organizations' namespaces. */
   secrets(): readonly Secret[];
   /** Certificates whose Secrets are not cached, taken from resource statuses. */
   others(): readonly (Pick<CertificateStatus, 'name' | 'notAfter'> & { readonly namespace: string })[];
 }
 
-/** Registers `quorum_certificate_not_after_seconds`, the expiry time of each certificate that the operator manages. */
 export function certificateMetrics(registry: Registry, sources: CertificateSources): void {
   // Cached by object identity. A changed Secret is a new object.
   const parsed = new WeakMap<Secret, number | undefined>();

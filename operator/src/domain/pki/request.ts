@@ -12,7 +12,7 @@ export const RENEW_ANNOTATION = `${GROUP}/renew-certificates`;
 /** Annotation on a certificate's Secret: the renewal request that it was issued for. */
 export const RENEWED_ANNOTATION = `${GROUP}/renewed-for`;
 
-/** The subset of ControllerDeps that issuing needs. With `informers`, Secrets are read from the cache first. */
+/** With `informers`, Secrets are read from the cache first. */
 export interface CertificateDeps {
   readonly client: Pick<KubeClient, 'get' | 'patch'>;
   readonly applier: Pick<Applier, 'apply' | 'createOnly'>;
@@ -62,15 +62,11 @@ export class CaMissingError extends Error {
 /** The CA exists but is damaged or expired. Existing certificates work until they expire. */
 export class CaUnusableError extends CaMissingError {}
 
-/** Returns the value of the owner's renewal annotation. */
 export function renewalRequest({ owner }: Pick<CertificateRequest, 'owner'>): string | undefined {
   return owner?.metadata.annotations?.[RENEW_ANNOTATION] || undefined;
 }
 
-/**
- * Builds the result for a certificate.
- * @param trust the PEM bundle in the Secret's `ca.crt`
- */
+/** @param trust the PEM bundle in the Secret's `ca.crt` */
 export function ensured(
   secretName: string,
   facts: CertificateFields,
@@ -88,10 +84,7 @@ export function ensured(
   };
 }
 
-/**
- * Identifies a bundle by the sorted fingerprints of its certificates. Pods record it to show which CAs they read at
- * startup.
- */
+/** Identifies a bundle. Pods record the value to show which CAs they read at startup. */
 export function trustedIn(bundle: string): string {
   return certificatesOf(bundle).map(shortFingerprint).sort().join('-');
 }

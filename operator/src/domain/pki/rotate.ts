@@ -7,7 +7,6 @@ import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { type CaChange, caPatch } from './ca.ts';
 import type { RotationDecision } from './rotation.ts';
 
-/** Lifetime of a CA: ten years. */
 export const CA_DAYS = 3650;
 
 /**

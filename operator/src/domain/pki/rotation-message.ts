@@ -1,6 +1,5 @@
 import type { RotationDecision } from './rotation.ts';
 
-/** Number of items that a message names. */
 const MAX_NAMES = 3;
 
 /**
@@ -36,7 +35,6 @@ const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> 
   finish: 'the old CA is no longer trusted',
 };
 
-/** Joins the first few items of a list and counts the rest. */
 export function named(who: readonly string[]): string {
   const more = who.length > MAX_NAMES ? ` and ${who.length - MAX_NAMES} more` : '';
   return `${who.slice(0, MAX_NAMES).join(', ')}${more}`;

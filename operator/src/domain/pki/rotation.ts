@@ -3,16 +3,12 @@ import { needsBackdating } from './backdate.ts';
 import type { CaState } from './ca.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
 
-/** Inputs of a CA rotation decision. */
 export interface RotationView {
   readonly state: CaState;
   readonly now: Date;
   /** Time allowed for a bundle to reach every process: the kubelet's sync period plus a wide margin. */
   readonly spreadMs: number;
-  /**
-   * Objects that do not trust the next CA yet, such as "ConfigMap demo-alpha/members-ca". Set only while there is a
-   * next CA.
-   */
+  /** Objects that do not trust the next CA yet, such as "ConfigMap demo-alpha/members-ca". Empty without a next CA. */
   readonly untrusting: readonly string[];
   /** Objects that still use a certificate of the previous CA. Set only while there is a previous CA. */
   readonly holding: readonly string[];

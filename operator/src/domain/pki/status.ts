@@ -1,7 +1,6 @@
 import type { EnsuredCertificate } from './request.ts';
 import type { UserCertificate } from './user-certificate.ts';
 
-/** An entry of `status.certificates`. */
 export interface CertificateStatus {
   readonly name: string;
   readonly notAfter: string;
@@ -9,7 +8,6 @@ export interface CertificateStatus {
 }
 
 /**
- * Builds `status.certificates`, by Secret name.
  * @param known the previous entries, kept if the certificates were not reconciled
  * @param given user-provided certificates, which have no renewal time
  */
@@ -22,7 +20,7 @@ export function certificateStatuses(
   return entries && entries.length > 0 ? { certificates: entries } : {};
 }
 
-/** Builds the entries of `status.certificates`. Undefined if no certificate was ever reconciled. */
+/** Undefined if no certificate was ever reconciled. */
 export function certificateEntries(
   certificates: readonly EnsuredCertificate[] | undefined,
   given: readonly UserCertificate[] = [],

@@ -40,7 +40,6 @@ function isOfCloudNativePg({ metadata }: Secret): boolean {
   return metadata.ownerReferences?.some(({ apiVersion }) => apiVersion.startsWith('postgresql.cnpg.io/')) === true;
 }
 
-/** Returns the validity period of a certificate and key pair, or a description of its problem. */
 const readPair = memoize((texts): { notBefore: Date; notAfter: Date } | string => {
   const [certificatePem, keyPem] = JSON.parse(texts) as [string, string];
   let certificate: X509Certificate;

@@ -124,7 +124,7 @@ describe('certificates in a real TLS 1.3 handshake', () => {
     );
   });
 
-  it('are required of every client', async () => {
+  it('are required: a client without one is refused', async () => {
     const result = await handshake({}, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });

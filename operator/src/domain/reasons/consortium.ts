@@ -4,9 +4,7 @@ import { votingReasons } from './voting.ts';
 
 /** Reasons of a Consortium's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
-  /** Condition Ready is True. */
   Running: 'Running',
-  /** `spec.suspend` is true, so the Consortium is not reconciled. */
   Suspended: 'Suspended',
   /** The API server refused a request, or one of the operator's Secrets is damaged. The operator retries. */
   ReconcileFailed: 'ReconcileFailed',
@@ -15,7 +13,6 @@ export const reasons = {
   NamespaceConflict: 'NamespaceConflict',
   /** The namespace exists but lacks the label that assigns it to this organization. */
   NamespaceNotOurs: 'NamespaceNotOurs',
-  /** The namespace is being deleted. */
   NamespaceTerminating: 'NamespaceTerminating',
   NamespacesPrepared: 'NamespacesPrepared',
 
@@ -23,7 +20,6 @@ export const reasons = {
   KeyLost: 'KeyLost',
   /** A node key differs from the key that the network knows. */
   KeyMismatch: 'KeyMismatch',
-  /** A Secret does not contain a valid key. */
   KeyInvalid: 'KeyInvalid',
   /** The user must supply the validator keys of an imported network. */
   KeyRequired: 'KeyRequired',
@@ -57,7 +53,6 @@ export const reasons = {
   /** The CA certificate of an organization in another cluster cannot be parsed. */
   CertificateInvalid: 'CertificateInvalid',
   CertificatesPending: 'CertificatesPending',
-  /** A CA is being rotated. */
   AuthorityRotating: 'AuthorityRotating',
   /** cert-manager has not provided the CA of its certificates yet, or is unusable. */
   IssuerNotReady: 'IssuerNotReady',

@@ -4,7 +4,6 @@ import { issuerReasons } from './issuers.ts';
 
 /** Reasons of an HsmSigner's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
-  /** Condition Ready is True. */
   Usable: 'Usable',
 
   ConsortiumNotFound: 'ConsortiumNotFound',
@@ -37,7 +36,6 @@ export const reasons = {
   TokenMismatch: 'TokenMismatch',
   /** The token refused a PIN from the Secret. */
   PinRefused: 'PinRefused',
-  /** The spec lists keys that the token does not have yet. */
   KeysNotInToken: 'KeysNotInToken',
   /** A gateway cannot sign with the key of an active account. */
   AccountCannotSign: 'AccountCannotSign',

@@ -8,18 +8,12 @@ import { issuerReasons } from './issuers.ts';
  * and stalled reasons need user action.
  */
 export const reasons = {
-  /** Condition Ready is True. */
   Serving: 'Serving',
 
-  /** The Consortium named by `spec.consortiumRef` does not exist. */
   ConsortiumNotFound: 'ConsortiumNotFound',
-  /** The Consortium does not list the organization of this node. */
   OrganizationUnknown: 'OrganizationUnknown',
-  /** The organization is hosted in another cluster. */
   OrganizationNotHosted: 'OrganizationNotHosted',
-  /** The node is not in its organization's namespace. */
   NamespaceMismatch: 'NamespaceMismatch',
-  /** The node and the Consortium specify different environments. */
   EnvironmentMismatch: 'EnvironmentMismatch',
   /** The Consortium declares the node a validator, but the node has role Member and must not seal. */
   RoleMismatch: 'RoleMismatch',
@@ -36,13 +30,10 @@ export const reasons = {
   DataRefused: 'DataRefused',
   /** The chain data belongs to this network and was adopted. */
   DataAdopted: 'DataAdopted',
-  /** The user must supply the key of an adopted node. */
   KeyRequired: 'KeyRequired',
   /** The member directory does not list this node yet. */
   DirectoryNotReady: 'DirectoryNotReady',
-  /** The node key does not exist yet. */
   NodeKeyNotReady: 'NodeKeyNotReady',
-  /** The Secret does not contain a valid node key. */
   KeyInvalid: 'KeyInvalid',
   /** The node key was created and has since disappeared. */
   KeyLost: 'KeyLost',
@@ -61,13 +52,10 @@ export const reasons = {
   ImageMissing: 'ImageMissing',
   /** The node's address for peers outside the cluster is not known yet. */
   ExposurePending: 'ExposurePending',
-  /** `spec.exposure.address` is invalid. */
   ExposureInvalid: 'ExposureInvalid',
   ...issuerReasons,
 
-  /** The pod is being created or is starting. */
   PodStarting: 'PodStarting',
-  /** The pod cannot be scheduled. */
   PodUnschedulable: 'PodUnschedulable',
   /** A container is in a crash loop. */
   ContainerFailing: 'ContainerFailing',
@@ -81,9 +69,7 @@ export const reasons = {
   BlocksStale: 'BlocksStale',
   /** The pod has an outdated template and waits for its turn to restart. */
   RolloutWaiting: 'RolloutWaiting',
-  /** The pod is being replaced. */
   RolloutUnderway: 'RolloutUnderway',
-  /** The user has paused the rollout. */
   RolloutPaused: 'RolloutPaused',
   /** The pod fails to start with its newest configuration. */
   RolloutFailed: 'RolloutFailed',
@@ -103,7 +89,6 @@ export const reasons = {
 
   /** The node is deleted and is being voted out of the validator set. */
   VotingOut: 'VotingOut',
-  /** The node is no longer in the validator set. */
   VotedOut: 'VotedOut',
   /** The node is deleted, but another validator is being voted out first. */
   RemovalWaiting: 'RemovalWaiting',
@@ -135,7 +120,6 @@ export const reasons = {
   RecentBlocks: 'RecentBlocks',
   Reachable: 'Reachable',
   NotObserved: 'NotObserved',
-  /** The validator proposes no blocks. */
   NotProposing: 'NotProposing',
   ConfigurationMatches: 'ConfigurationMatches',
   /** The node runs with settings that differ from the genesis. */

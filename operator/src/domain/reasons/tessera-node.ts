@@ -25,14 +25,12 @@ export const reasons = {
   ImageMissing: 'ImageMissing',
   /** The address for Tesseras outside the cluster is not known yet. */
   ExposurePending: 'ExposurePending',
-  /** `spec.exposure.address` is invalid. */
   ExposureInvalid: 'ExposureInvalid',
   /** A key's Secret does not exist, and the spec does not ask to generate it. */
   KeyNotFound: 'KeyNotFound',
   KeyInvalid: 'KeyInvalid',
   /** A key was created and has since disappeared. */
   KeyLost: 'KeyLost',
-  /** This version does not support the key source. */
   KeySourceUnsupported: 'KeySourceUnsupported',
   /** A key that has been used was removed from `spec.keys`. */
   KeyRemoved: 'KeyRemoved',
@@ -42,7 +40,6 @@ export const reasons = {
   KeyNotRotated: 'KeyNotRotated',
   /** All keys exist, and the running Tessera has loaded them. */
   KeysPresent: 'KeysPresent',
-  /** The running Tessera has not loaded one of its keys. */
   KeysNotLoaded: 'KeysNotLoaded',
   VaultCredentialsNotFound: 'VaultCredentialsNotFound',
   SignerNotFound: 'SignerNotFound',
@@ -58,7 +55,6 @@ export const reasons = {
   DatabaseUnreachable: 'DatabaseUnreachable',
   /** Existing payloads are served, but new ones cannot be stored. */
   DatabaseNotWritable: 'DatabaseNotWritable',
-  /** Every other Tessera responds. */
   PeersReachable: 'PeersReachable',
   PeersUnreachable: 'PeersUnreachable',
   /** This Tessera has no peers. */

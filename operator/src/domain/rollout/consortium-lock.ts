@@ -8,7 +8,6 @@ const POD = 'quorum-operator.io/pod';
 const PURPOSE = 'quorum-operator.io/purpose';
 const FROM_BLOCK = 'quorum-operator.io/from-block';
 
-/** The node that holds the consortium's rollout lock, and the progress of its stop. */
 export interface LockHolder {
   /** `namespace/name` of the QuorumNode. */
   readonly node: string;
@@ -38,14 +37,13 @@ export class ConsortiumLock {
     this.#now = now;
   }
 
-  /** Returns the holder. Reads the Lease only the first time. */
+  /** Reads the Lease only the first time. */
   async holder(consortium: string): Promise<LockHolder | undefined> {
     if (!this.#known.has(consortium)) await this.#read(consortium);
     return this.#known.get(consortium);
   }
 
   /**
-   * Takes the lock.
    * @param replaced a holder that no longer needs the lock and may be displaced
    * @returns false if another node holds the lock
    */
@@ -66,7 +64,6 @@ export class ConsortiumLock {
     if (current?.node === node) await this.#write(consortium, lease, { ...current, fromBlock: block });
   }
 
-  /** Releases the lock if `node` holds it. */
   async release(consortium: string, node: string): Promise<void> {
     if ((await this.holder(consortium))?.node !== node) return;
     const lease = await this.#read(consortium);

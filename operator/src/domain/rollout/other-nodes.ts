@@ -5,7 +5,6 @@ import type { StoreReader } from '../../runtime/store.ts';
 /** Index of QuorumNodes by Consortium name, registered by the QuorumNode controller. */
 export const BY_CONSORTIUM = 'consortium';
 
-/** The QuorumNodes of a Consortium in this cluster. */
 export function nodesOf(nodes: Pick<StoreReader<QuorumNode>, 'byIndex'>, consortium: string): QuorumNode[] {
   return nodes.byIndex(BY_CONSORTIUM, consortium);
 }
@@ -14,7 +13,6 @@ function geth(pod: Pod | undefined): ContainerStatus | undefined {
   return pod?.status?.containerStatuses?.find(({ name }) => name === 'geth');
 }
 
-/** Start time of the pod's geth, or undefined if it is not running. */
 export function gethStartedAt(pod: Pod | undefined): Date | undefined {
   const startedAt = geth(pod)?.state?.running?.startedAt;
   return startedAt === undefined ? undefined : new Date(startedAt);

@@ -6,7 +6,7 @@ const CLOCK_SKEW_SECONDS = 10;
 /** Assumed time from a pod's stop until geth runs in its successor. 10 s were measured, and a host may be busy. */
 export const DOWNTIME_SECONDS = 20;
 
-/** Interval at which the operator checks whether a node may stop, and whether its successor has recovered. */
+/** Interval between checks of whether a node may stop, and whether its successor has recovered. */
 export const POLL_SECONDS = 5;
 
 /** Whether a validator has been running for the whole seal window. Until it has, no other validator is stopped. */
@@ -14,15 +14,12 @@ export function ranForWholeWindow({ fromTime }: Pick<Seals, 'fromTime'>, started
   return startedAt.getTime() <= (fromTime - CLOCK_SKEW_SECONDS) * 1000;
 }
 
-/**
- * Part of a turn in which the validator may be stopped, after all validators have proposed. It spans several checks.
- */
+/** Part of a turn in which the validator may be stopped, after all have proposed. It spans several checks. */
 const STOP_SECONDS = 30;
 
 /** Final part of a turn, in which no stop may begin. Covers clock skew and an API request of up to 15 seconds. */
 export const CLOSING_SECONDS = 30;
 
-/** Block periods of a chain. */
 interface Periods {
   readonly blockPeriodSeconds: number;
   /** Defaults to `blockPeriodSeconds`. */
@@ -68,7 +65,6 @@ export function nextTurn(
   return { from: turn * length, until: (turn + 1) * length - closing };
 }
 
-/** `nextTurn` for a halted chain. */
 export function nextHaltedTurn(validators: readonly string[], own: string, now: number): StopTime {
   return nextTurn(validators, own, now, HALTED_TURN_SECONDS, HALTED_CLOSING_SECONDS);
 }

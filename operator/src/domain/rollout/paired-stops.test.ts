@@ -12,7 +12,6 @@ import type { ControllerDeps } from '../deps.ts';
 import type { ConsortiumLock, LockHolder } from './consortium-lock.ts';
 import { lacksTessera, PairedStops } from './paired-stops.ts';
 
-/** Fixtures: a member, its Tessera and their pods. */
 const spec = { role: 'Member', tesseraRef: { name: 'alpha-tessera' } };
 const member = quorumNode(spec, { name: 'alpha-member' });
 const tessera = tesseraNode();

@@ -44,13 +44,11 @@ export class PairedStops {
       })?.metadata.name;
   }
 
-  /** Returns the name of the node's Tessera while it is restarting. */
   restartingTessera(node: QuorumNode): string | undefined {
     const tesseraRef = tesseraOf(node);
     return tesseraRef && this.#isRestarting(tesseraRef, podsOf(this.#deps, tesseraRef)) ? tesseraRef.name : undefined;
   }
 
-  /** Records that pods of a node or Tessera are being stopped. */
   recordStop(of: Key, pods: readonly Pod[]): void {
     const uids = new Set(pods.map(({ metadata }) => metadata.uid));
     this.#stopped.set(keyString(of), { pods: uids, at: this.#deps.now().getTime() });

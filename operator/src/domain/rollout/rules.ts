@@ -1,9 +1,6 @@
 import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 
-/**
- * Annotation by which the user allows a restart that may halt the chain. With fewer than four validators, any restart
- * may.
- */
+/** Lets the user allow a restart that may halt the chain. With fewer than four validators, any restart may. */
 export const ALLOW_HALT_ANNOTATION = 'quorum-operator.io/allow-halt';
 
 /** A validator's turn to stop, when other validators run in other clusters. */
@@ -14,7 +11,6 @@ export type Turn =
 
 /** Proposers of the latest blocks, reduced to what the rollout rules need. */
 export interface SealsObservation {
-  /** Addresses of the chain's validators. */
   readonly validators: readonly string[];
   /** Validators that proposed no block in the window. */
   readonly silent: readonly string[];
@@ -27,9 +23,7 @@ export interface SealsObservation {
    * not mean that a validator is down.
    */
   readonly silenceCounts: boolean;
-  /**
-   * A validator in this cluster that started after the window began. Its earlier proposals do not prove that it is up.
-   */
+  /** A local validator that started after the window began. Its earlier proposals do not prove that it is up. */
   readonly startedRecently?: string | undefined;
   /** Undefined if all validators are in this cluster, where the lock is enough. */
   readonly turn?: Turn | undefined;
@@ -37,7 +31,6 @@ export interface SealsObservation {
 
 export interface RolloutInput {
   readonly role: 'Validator' | 'Member';
-  /** Undefined if the node has no pod. */
   readonly pod?:
     | {
         readonly uid: string;
@@ -58,7 +51,6 @@ export interface RolloutInput {
   readonly inValidatorSet?: boolean | undefined;
   /** Whether the node's latest block is recent. Undefined if the node does not respond. */
   readonly fresh: boolean | undefined;
-  /** Number of the node's latest block. */
   readonly head?: number | undefined;
   /** Seconds since `fresh` became false. */
   readonly staleSeconds?: number | undefined;
@@ -66,13 +58,11 @@ export interface RolloutInput {
   readonly running?: number | undefined;
   /** Seconds since the latest start of a running validator in this cluster, including this node. */
   readonly settledSeconds?: number | undefined;
-  /** Upper limit of the round timeout. */
   readonly maxRequestTimeoutSeconds?: number | undefined;
   /** Undefined if no gateway responded. */
   readonly seals?: SealsObservation | undefined;
   /** Other nodes of the consortium that this operator runs. */
   readonly others: readonly OtherNode[];
-  /** The node's desired images. */
   readonly images?: string | undefined;
   /** Another node that failed with the desired images. While set, this node keeps its last working template. */
   readonly keptFor?: string | undefined;
@@ -84,7 +74,6 @@ export interface RolloutInput {
 }
 
 export type Rollout =
-  /** The pod is up to date. */
   | { readonly kind: 'none' }
   /** The pod is stopping or starting. */
   | {
@@ -371,12 +360,10 @@ export interface OtherNode {
   readonly restarting: boolean;
   /** Whether the node was in the validator set when last observed. */
   readonly inValidatorSet?: boolean | undefined;
-  /** The pod is being deleted. */
   readonly terminating: boolean;
   /** The node has a newer template and waits only for its turn to restart. */
   readonly due: boolean;
   /** Images that the node failed to start with and that its spec still requests. */
   readonly failedImages?: string | undefined;
-  /** Start time of the running geth. */
   readonly startedAt?: Date | undefined;
 }

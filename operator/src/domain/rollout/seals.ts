@@ -29,10 +29,7 @@ export function sealWindow(validators: number): number {
   return validators + faultTolerance(validators) + 1;
 }
 
-/**
- * Reads the seal window that ends at the node's head.
- * @throws GatewayError if the node does not respond
- */
+/** Reads the window that ends at the node's head. Throws GatewayError if the node does not respond. */
 export async function readSeals(gateways: Gateways, target: GatewayTarget): Promise<Seals> {
   const [validators, latest] = await Promise.all([
     gateways.consensus(target, 'istanbul_getValidators', ['latest']) as Promise<string[]>,
@@ -80,10 +77,7 @@ export async function proposalsIn(
   return { ...counted, [proposer]: (counted[proposer] ?? 0) + 1 };
 }
 
-/**
- * Returns the validators without a proposal in the window. In a chain shorter than the window, that includes those that
- * have had no turn yet.
- */
+/** In a chain shorter than the window, this includes validators that have had no turn yet. */
 export function silentValidators({ validators, proposals }: Pick<Seals, 'validators' | 'proposals'>): string[] {
   return validators.filter((address) => !proposals[address]);
 }
@@ -129,7 +123,6 @@ export async function block(
   };
 }
 
-/** The node does not have the block (yet). */
 export class BlockNotFoundError extends Error {
   override name = 'BlockNotFoundError';
 

@@ -278,7 +278,7 @@ interface Scenario {
 }
 
 const first = 1_700_000_000;
-/** Maximum lag of a node, in seconds. */
+/** In seconds. */
 const LONGEST_LAG = 30;
 
 /** Simulates operators that share only the chain and restart their validators under the rollout rules. */

@@ -14,7 +14,6 @@ interface TurnInput {
   /** Addresses of the consortium's nodes in this cluster, lower case. */
   readonly here: ReadonlySet<string>;
   readonly seals: Seals;
-  /** Whether the chain has halted. */
   readonly halted?: boolean | undefined;
   readonly now: Date;
 }

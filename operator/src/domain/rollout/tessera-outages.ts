@@ -83,9 +83,7 @@ export class TesseraOutages {
     return podsOf(this.#deps, tessera).some(({ metadata }) => plan.pods.has(metadata.uid)) ? plan : undefined;
   }
 
-  /**
-   * Uses the pod and not the spec, because a change of `spec.tesseraRef` takes effect only when the pod is replaced.
-   */
+  /** Uses the pod and not the spec: a change of `spec.tesseraRef` takes effect only when the pod is replaced. */
   #nodesUsing(tessera: TesseraNode): { id: string; name: string; pod: Pod | undefined }[] {
     const { informers } = this.#deps;
     const isOwn = ({ metadata, spec }: QuorumNode): boolean =>

@@ -32,10 +32,7 @@ let consortiums = 0;
 const create = (type: ResourceType, metadata: KubeObject['metadata'], body: object = {}): Promise<KubeObject> =>
   client.create(type, { apiVersion: 'v1', kind: type.kind, metadata, ...body });
 
-/**
- * Creates a tainted node pool for one consortium. Zone `a` has the largest hosts, which the scheduler prefers by
- * default.
- */
+/** A tainted node pool for one consortium. Zone `a` has the largest hosts, which the scheduler prefers. */
 async function createPool(zones: readonly (string | undefined)[]): Promise<string> {
   const pool = `zones-${unique}-${consortiums++}`;
   for (const [index, zone] of zones.entries()) {

@@ -8,7 +8,6 @@ const ofCluster = {
   labelSelector: { matchLabels: { 'cnpg.io/cluster': 'payloads' } },
 };
 
-/** Returns the required anti-affinity terms of a Tessera pod with this database. */
 function antiAffinityTerms(environment: string, database: object): readonly unknown[] {
   const digest = `@sha256:${'a'.repeat(64)}`;
   const keys = [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }];

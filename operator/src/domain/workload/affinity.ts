@@ -6,10 +6,7 @@ import type { Environment } from './resources.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
-/**
- * Keeps the consortium's node, Tessera and database pods on separate hosts.
- * @param database an additional database to avoid, whose pods lack the operator's labels
- */
+/** @param database an additional database to avoid, whose pods lack the operator's labels */
 function onSeparateHosts(consortiumName: string, database: DatabasePods | undefined): Affinity['podAntiAffinity'] {
   const consortium = { matchLabels: { [labels.consortium]: consortiumName } };
   return {
@@ -50,13 +47,9 @@ function acrossZones(consortiumName: string): Affinity['podAntiAffinity'] {
   return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
 }
 
-/** Standard label for the region of a Kubernetes node and its disks. */
 export const REGION_LABEL = 'topology.kubernetes.io/region';
 
-/**
- * Restricts a pod to the regions. This also restricts its volume, which is provisioned where the pod is scheduled or
- * else pins the pod.
- */
+/** Also restricts the pod's volume, which is provisioned where the pod is scheduled or else pins the pod. */
 function withinRegions(regions: readonly string[]): Affinity['nodeAffinity'] {
   const expression = { key: REGION_LABEL, operator: 'In', values: [...regions].sort() };
   return {
@@ -67,10 +60,7 @@ function withinRegions(regions: readonly string[]): Affinity['nodeAffinity'] {
 /** The official Tessera image and its vault variants, in any registry. They are published for amd64 only. */
 const OFFICIAL_TESSERA = /(^|\/)quorumengineering\/tessera([:@]|$)/;
 
-/**
- * Node affinity for a pod with these images, if one of them exists only for amd64. It is a preference, because an arm64
- * node may emulate amd64, as Docker Desktop does.
- */
+/** Only a preference, because an arm64 node may emulate amd64, as Docker Desktop does. */
 export function architecturePreference(images: readonly string[]): Affinity['nodeAffinity'] {
   if (!images.some((image) => OFFICIAL_TESSERA.test(image))) return undefined;
   const preference = { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['amd64'] }] };
@@ -90,7 +80,6 @@ export interface Placement {
   readonly image?: string;
 }
 
-/** Builds the `affinity` field of a pod spec. Returns an empty object if the pod may run anywhere. */
 export function podAffinity({ environment, consortium, role, regions, database, image = '' }: Placement): {
   affinity?: Affinity;
 } {
@@ -106,7 +95,6 @@ export function podAffinity({ environment, consortium, role, regions, database, 
   return Object.keys(affinity).length > 0 ? { affinity } : {};
 }
 
-/** Returns an organization's `jurisdictions`. */
 export function regionsOf(consortium: Consortium | undefined, organization: string): readonly string[] {
   return consortium?.spec.organizations.find(({ name }) => name === organization)?.jurisdictions ?? [];
 }

@@ -1,4 +1,3 @@
-/** Containers that exit and are restarted, as the kubelet reports them. */
 import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { errorIn } from './log-error.ts';
 
@@ -45,7 +44,6 @@ export function crashOf(pod: Pod, answers: Readonly<Record<string, boolean>> = {
   return crashes.find(({ repeats }) => repeats) ?? crashes[0];
 }
 
-/** Returns the `Crash.message` of a container in CrashLoopBackOff. */
 export function crashMessage(pod: Pod, { name, lastState }: ContainerStatus): string {
   return describe(pod, name, lastState?.terminated ?? {}, true).message;
 }
@@ -53,10 +51,7 @@ export function crashMessage(pod: Pod, { name, lastState }: ContainerStatus): st
 /** A pod stays Ready for a few probe periods after a restart. */
 const PROBE_LAG_MS = 30_000;
 
-/**
- * Whether the pod's readiness changed well after this run began. If so, an earlier exit is not the cause of the current
- * problem.
- */
+/** If the pod's readiness changed well after this run began, an earlier exit did not cause the current problem. */
 function hasServed(pod: Pod, { state }: ContainerStatus): boolean {
   const conditions = pod.status?.conditions ?? [];
   const changed = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';

@@ -4,7 +4,6 @@ import { namespaceOfHost, type PolicyPeer, peersOfHost, podsInOwnNamespace } fro
 /** The fields of `spec.database` that locate a server. An HsmSigner has no `clusterRef`. */
 export type DeclaredDatabase = Pick<TesseraNode['spec']['database'], 'clusterRef' | 'postgres'>;
 
-/** Selector for the pods of a database. */
 export interface DatabasePods {
   /** Defaults to the namespace of the database's client. */
   readonly namespace?: string;
@@ -14,9 +13,7 @@ export interface DatabasePods {
 /** Label on every pod of a CloudNativePG Cluster. */
 const ofCluster = ({ name }: { readonly name: string }) => ({ 'cnpg.io/cluster': name });
 
-/**
- * Selects the pods of a CloudNativePG Cluster, or of a server with declared labels. Undefined if the pods are unknown.
- */
+/** Undefined if the pods are unknown. */
 export function databasePods({ clusterRef, postgres }: DeclaredDatabase): DatabasePods | undefined {
   if (clusterRef) return { labels: ofCluster(clusterRef) };
   if (!postgres?.podLabels) return undefined;
@@ -24,7 +21,7 @@ export function databasePods({ clusterRef, postgres }: DeclaredDatabase): Databa
   return namespace ? { namespace, labels: postgres.podLabels } : undefined;
 }
 
-/** Returns the NetworkPolicy peers for a database. Empty for an embedded database. */
+/** Empty for an embedded database. */
 export function databasePeers({ clusterRef, postgres }: DeclaredDatabase): PolicyPeer[] {
   if (clusterRef) return [podsInOwnNamespace(ofCluster(clusterRef))];
   return postgres ? peersOfHost(postgres.host, postgres.cidrs, postgres.podLabels) : [];

@@ -1,5 +1,3 @@
-/** The cluster's DNS, and the status of pods that cannot reach it. */
-
 import { type DnsStatus, dnsFailure, dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
@@ -7,9 +5,7 @@ import type { DnsRule } from '../../base/config.ts';
 import type { NewCondition, Verdict } from '../../runtime/conditions.ts';
 
 export const dnsReasons = {
-  /** Condition DnsReachable is True. */
   DnsAnswers: 'DnsAnswers',
-  /** A pod gets no response from its DNS servers. */
   DnsUnreachable: 'DnsUnreachable',
 } as const;
 

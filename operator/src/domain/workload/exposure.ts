@@ -17,18 +17,13 @@ interface Exposed {
   readonly name: string;
   /** Noun for the workload in messages. */
   readonly what: string;
-  /** The port to expose. */
   readonly port: number;
-  /** `spec.exposure` */
   readonly exposure?: { readonly type: ExposureType; readonly address?: string | undefined } | undefined;
   /** Service `<name>-p2p-external`. */
   readonly service?: Service | undefined;
 }
 
-/**
- * Derives the endpoint from `spec.exposure` and Service `<name>-p2p-external`. Ignores a Service that does not have the
- * requested type yet.
- */
+/** Ignores a Service that does not have the requested type yet. */
 export function endpointOf(exposed: Exposed): ExternalEndpoint {
   const { type, address } = exposed.exposure ?? { type: 'None' };
   if (type === 'None') return { kind: 'none' };

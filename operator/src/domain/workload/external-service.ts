@@ -1,4 +1,3 @@
-/** Settings that `spec.exposure` adds to Service `<name>-p2p-external`. */
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { setCondition } from '../../runtime/conditions.ts';

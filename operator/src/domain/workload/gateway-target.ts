@@ -7,7 +7,7 @@ import { podName } from './pod.ts';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
-/** Returns the address of a node's gateway, or undefined while its pod has no IP address. */
+/** Undefined while the node's pod has no IP address. */
 export function gatewayTarget(informers: Informers, node: QuorumNode): GatewayTarget | undefined {
   const { name, namespace } = node.metadata;
   const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });

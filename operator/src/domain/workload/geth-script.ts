@@ -3,10 +3,7 @@ import type { Container } from '@quorum-operator/common/kube/manifests.ts';
 import { hardenedCommand } from './hardened-command.ts';
 import { containerSecurityContext } from './security.ts';
 
-/**
- * Builds a container that runs a shell script in geth's image, on the data of a stopped node. The caller adds resources
- * and volumes.
- */
+/** Runs a shell script in geth's image, on the data of a stopped node. The caller adds resources and volumes. */
 export function gethScript(
   name: string,
   image: string,

@@ -7,7 +7,6 @@ import { growVolume } from './grow-volume.ts';
 
 const claim = { spec: { resources: { requests: { storage: '10Gi' } } } };
 
-/** Runs `growVolume` on a 10Gi PVC. Returns the patches sent and the events recorded. */
 async function grown(
   size: string,
   refusal?: KubeApiError,

@@ -22,7 +22,6 @@ export interface ChildIdentity {
   readonly signer?: string | undefined;
 }
 
-/** Labels of every child object and pod. */
 export function childLabels(child: ChildIdentity): Record<string, string> {
   return {
     [labels.managedBy]: MANAGED_BY,

@@ -1,5 +1,3 @@
-/** Extracts the error from a container's termination message, redacted for status and events. */
-
 /** For containers that do not write a termination message: the kubelet then uses the end of the log (80 lines, 2048 bytes). */
 export const REPORT_ERRORS = { terminationMessagePolicy: 'FallbackToLogsOnError' } as const;
 

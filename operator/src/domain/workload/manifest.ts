@@ -12,7 +12,6 @@ interface ManifestOptions<Kind> {
   readonly owner?: KubeObject | undefined;
 }
 
-/** Builds a manifest from its metadata and a body with the spec or data. */
 export function manifest<Kind extends BuiltIn['kind']>(
   options: ManifestOptions<Kind>,
   body: NoInfer<Omit<OfKind<Kind>, keyof KubeObject>>,
@@ -31,7 +30,6 @@ export function manifest<Kind extends BuiltIn['kind']>(
   } as OfKind<Kind>;
 }
 
-/** Encodes values for a Secret's `data` or a ConfigMap's `binaryData`. */
 export function base64Values(texts: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')]),

@@ -2,7 +2,6 @@ import type { Consortium, ConsortiumSpec } from '@quorum-operator/common/api/con
 import { segmentNamespace } from '@quorum-operator/common/base/names.ts';
 import type { Environment } from './resources.ts';
 
-/** A namespaced resource that belongs to an organization of a consortium. */
 export interface Member {
   readonly metadata: { readonly name: string; readonly namespace?: string };
   readonly spec: {
@@ -32,12 +31,11 @@ export function organizationOf(member: Member, consortium: Consortium | undefine
   return consortium?.spec.organizations.find((entry) => entry.name === member.spec.organization);
 }
 
-/** Namespace of an organization that is hosted in this cluster. */
 export function namespaceOf(consortium: Consortium, organization: Organization): string {
   return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
 }
 
-/** Returns the namespace of an organization's Tesseras, or undefined if they have no separate namespace. */
+/** Undefined if the organization's Tesseras have no separate namespace. */
 export function tesseraNamespaceOf(
   consortium: Consortium | undefined,
   organization: Organization | undefined,
@@ -49,7 +47,6 @@ export function tesseraNamespaceOf(
 /** Allowed namespace of a resource: the organization's (`Shared`), its Tesseras' (`Namespace`), or either. */
 export type NamespaceRule = 'Shared' | 'Namespace' | 'Either';
 
-/** Finds the first mismatch between a resource and its Consortium. The message names both values. */
 export function membershipFinding(
   member: Member,
   consortium: Consortium | undefined,

@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 
-/** A peer of a NetworkPolicy rule (networking.k8s.io/v1). */
 export interface PolicyPeer {
   readonly namespaceSelector?: { readonly matchLabels: Readonly<Record<string, string>> };
   readonly podSelector?: { readonly matchLabels: Readonly<Record<string, string>> };
@@ -19,7 +18,6 @@ export interface PolicyRule {
 /** The API server sets this label on every namespace, so it cannot be forged. */
 const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
 
-/** Selects the pods of a namespace, optionally by label. */
 export function podsIn(namespace: string, podLabels?: Readonly<Record<string, string>>): PolicyPeer {
   return {
     namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: namespace } },
@@ -27,12 +25,10 @@ export function podsIn(namespace: string, podLabels?: Readonly<Record<string, st
   };
 }
 
-/** Selects pods by label in the policy's own namespace. */
 export function podsInOwnNamespace(podLabels: Readonly<Record<string, string>>): PolicyPeer {
   return { podSelector: { matchLabels: podLabels } };
 }
 
-/** Selects a component's pods in all of the consortium's namespaces. */
 export function consortiumPods(consortium: string, component: string): PolicyPeer {
   return {
     namespaceSelector: { matchLabels: { [labels.consortium]: consortium } },
@@ -45,12 +41,11 @@ export function operatorPods(namespace: string): PolicyPeer {
   return podsIn(namespace, { [labels.name]: 'quorum-operator', 'app.kubernetes.io/component': 'operator' });
 }
 
-/** An address range outside the cluster. */
 export function addressRange(cidr: string): PolicyPeer {
   return { ipBlock: { cidr } };
 }
 
-/** Builds a NetworkPolicy spec. Drops rules without peers, because an empty `from` or `to` allows every peer. */
+/** Drops rules without peers, because an empty `from` or `to` allows every peer. */
 export function policySpec(
   podLabels: Readonly<Record<string, string>>,
   ingress: readonly PolicyRule[],
@@ -66,9 +61,7 @@ export function policySpec(
   };
 }
 
-/**
- * Returns the namespace in a Service host name (`x.ns.svc`, `x.ns.svc.cluster.local`), or undefined for any other host.
- */
+/** Parses a Service host name (`x.ns.svc`, `x.ns.svc.cluster.local`). Undefined for any other host. */
 export function namespaceOfHost(host: string): string | undefined {
   return /^[^.]+\.([^.]+)\.svc(\..+)?$/.exec(host)?.[1];
 }
@@ -102,10 +95,7 @@ export interface RemotePeers {
   readonly peers: readonly { readonly host: string; readonly port: number }[];
 }
 
-/**
- * Builds egress rules to remote members, one per port. Each allows their address ranges and any endpoint given as an IP
- * address.
- */
+/** One egress rule per port, to the members' address ranges and to any endpoint given as an IP address. */
 export function remotePeers({ cidrs, peers }: RemotePeers): PolicyRule[] {
   const all = [...new Set(peers.map(({ port }) => port))].sort((a, b) => a - b);
   return all.map((port) => {

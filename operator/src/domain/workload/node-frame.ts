@@ -5,7 +5,6 @@ import { serviceNames } from './service-names.ts';
 
 /** The fields of a QuorumNode that all of its children's builders share. */
 export interface NodeFrame {
-  /** The QuorumNode as read from the API server. */
   readonly owner: KubeObject;
   readonly name: string;
   readonly namespace: string;

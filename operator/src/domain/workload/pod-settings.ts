@@ -47,11 +47,7 @@ function union<T>(below: readonly T[] = [], above: readonly T[] = []): T[] {
   return [...new Map([...below, ...above].map((item) => [stableJson(item), item])).values()];
 }
 
-/**
- * Adds the settings to the pod template of a StatefulSet, Deployment or Job. Fields that the builder set take
- * precedence.
- * @param layers see mergePodSettings
- */
+/** Fields that the builder set take precedence over the settings. */
 export function withPodSettings<T extends StatefulSet | Deployment | Job>(
   workload: T,
   ...layers: readonly (PodSettings | undefined)[]
@@ -78,10 +74,7 @@ export function withPodSettings<T extends StatefulSet | Deployment | Job>(
   return { ...workload, metadata: { ...workload.metadata, ...recorded }, spec: { ...workload.spec, template } };
 }
 
-/**
- * Selects pods of the same component and role. The workload's own selector would spread nothing, because a QuorumNode
- * has one pod.
- */
+/** Same component and role. The workload's own selector would spread nothing, because a QuorumNode has one pod. */
 function peerLabels(own: Readonly<Record<string, string>> = {}): Record<string, string> {
   const keys: readonly string[] = [labels.name, labels.component, labels.role];
   return Object.fromEntries(Object.entries(own).filter(([key]) => keys.includes(key)));
@@ -91,7 +84,7 @@ function settingsHash(layers: readonly (PodSettings | undefined)[]): string {
   return shortHash(stableJson(mergePodSettings(...layers)));
 }
 
-/** Whether a Job was created with different pod settings. A Job without the annotation had none. */
+/** A Job without the annotation was created without settings. */
 export function hasOtherSettings(job: KubeObject, ...layers: readonly (PodSettings | undefined)[]): boolean {
   return (job.metadata.annotations?.[SETTINGS_ANNOTATION] ?? settingsHash([])) !== settingsHash(layers);
 }

@@ -3,7 +3,6 @@ import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts
 import { removalOfAdditions } from '../../runtime/additions.ts';
 import { crashMessage } from './crash.ts';
 
-/** Name of the first pod of a StatefulSet. */
 export function podName(statefulSet: string): string {
   return `${statefulSet}-0`;
 }
@@ -33,7 +32,6 @@ export function podRevision(statefulSet: StatefulSet, pod: Pod): 'current' | 'ou
   return removalOfAdditions(statefulSet, FIELD_MANAGER) === undefined ? 'outdated' : 'unknown';
 }
 
-/** Returns the image and digest that the kubelet reports for a container. */
 export function runningImage(pod: Pod | undefined, container: string): { image?: string; digest?: string } {
   const statuses = pod?.status?.containerStatuses ?? [];
   const status = statuses.find((entry) => entry.name === container);
@@ -52,10 +50,6 @@ export interface PodTrouble {
 /** Reasons of a waiting container that are part of a normal start. */
 const STARTING = new Set(['PodInitializing', 'ContainerCreating']);
 
-/**
- * Finds why a pod is not running now: it is unschedulable, an image cannot be pulled, or a container is in
- * CrashLoopBackOff.
- */
 export function podTrouble(pod: Pod): PodTrouble | undefined {
   const conditions = pod.status?.conditions ?? [];
   const scheduled = conditions.find((condition) => condition.type === 'PodScheduled');

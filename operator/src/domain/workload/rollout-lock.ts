@@ -16,15 +16,12 @@ export class RolloutLock {
     this.#now = now;
   }
 
-  /** Returns the holder, if it is another node. */
   heldByOther(consortium: string, node: string): string | undefined {
     const holder = this.#holder(consortium);
     return holder && holder.node !== node ? holder.node : undefined;
   }
 
-  /**
-   * Takes the lock to restart a pod, or without `podUid` to prepare a restart. Returns false if another node holds it.
-   */
+  /** Without `podUid`, takes the lock to prepare a restart. Returns false if another node holds it. */
   take(consortium: string, node: string, podUid?: string): boolean {
     if (this.heldByOther(consortium, node)) return false;
     this.#holders.set(consortium, { node, since: this.#now().getTime(), pod: podUid });
@@ -44,7 +41,6 @@ export class RolloutLock {
     if (holder?.node === node && holder.pod === podUid) this.#holders.delete(consortium);
   }
 
-  /** Forgets a node that no longer exists. */
   forget(node: string): void {
     for (const [consortium, holder] of this.#holders) if (holder.node === node) this.#holders.delete(consortium);
   }

@@ -16,10 +16,7 @@ export function containerSecurityContext(uid: number): SecurityContext {
   };
 }
 
-/**
- * Builds the pod security context. `fsGroup` owns the volumes, so containers with different UIDs can read their Secrets
- * (mode 0440).
- */
+/** `fsGroup` owns the volumes, so containers with different UIDs can read their Secrets (mode 0440). */
 export function podSecurityContext(fsGroup: number): PodSecurityContext {
   return {
     runAsNonRoot: true,
@@ -30,7 +27,6 @@ export function podSecurityContext(fsGroup: number): PodSecurityContext {
   };
 }
 
-/** Pod spec fields that all of the operator's pods share. */
 export function podDefaults(fsGroup: number): Omit<PodSpec, 'containers'> {
   return {
     automountServiceAccountToken: false,

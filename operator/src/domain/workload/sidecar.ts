@@ -56,7 +56,7 @@ export function sidecarContainer(options: SidecarOptions): Container {
   };
 }
 
-/** Builds an init container that runs a subcommand of the sidecar image to completion. */
+/** Runs a subcommand of the sidecar image to completion. */
 export function initSidecarContainer(
   options: Pick<SidecarOptions, 'image' | 'configFile' | 'environment' | 'mounts'> & {
     readonly name: string;

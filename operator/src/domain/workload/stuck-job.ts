@@ -7,19 +7,11 @@ function podsOf(job: Job, pods: readonly Pod[]): Pod[] {
   return pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid));
 }
 
-/**
- * Returns why the Job's pod does not start, such as a taint or an image pull error.
- * @param pods the pods of the Job's namespace
- */
 export function jobTrouble(job: Job, pods: readonly Pod[]): string | undefined {
   return podsOf(job, pods).flatMap((pod) => podTrouble(pod)?.message ?? [])[0];
 }
 
-/**
- * Whether a Job should be replaced, because it cannot start and the pod settings have changed since it was created. A
- * running or finished Job is left alone.
- * @param pods the pods of the Job's namespace
- */
+/** A Job is replaced if it cannot start and the pod settings have changed. A running or finished Job is left alone. */
 export function isStuckWithOldSettings(job: Job, pods: readonly Pod[], settings: PodSettings): boolean {
   const { conditions = [], active, failed, succeeded } = job.status ?? {};
   const ended = conditions.some(({ status }) => status === 'True');

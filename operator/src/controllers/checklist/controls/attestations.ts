@@ -2,11 +2,7 @@ import { attestationEnds } from '../../../domain/directory/attestations.ts';
 import { attested, fail, lacking, type Verdict } from '../control.ts';
 import type { Observations } from '../observations.ts';
 
-/**
- * Evaluates the attestation of a control for an organization or the whole consortium. A missing or expired attestation
- * fails.
- * @param subject an organization, or '' for the consortium
- */
+/** @param subject an organization, or '' for the whole consortium */
 export function attestation(observed: Observations, control: string, subject: string, claim: string): Verdict {
   const { attestations = [] } = observed.consortium.declared.spec;
   const found = attestations.filter(
@@ -29,7 +25,7 @@ export function attestation(observed: Observations, control: string, subject: st
   return attested(`attested until ${best.expires} ${claim}`, shown(best));
 }
 
-/** Combines the evidence of a passing observation with the verdict of the attestation that covers the rest. */
+/** For a control that is partly observed and partly attested. The attestation decides the verdict. */
 export function observedAndAttested({ evidence, observedAt }: Verdict, attestationVerdict: Verdict): Verdict {
   return {
     ...attestationVerdict,

@@ -2,14 +2,10 @@ import type { BackupContent } from '@quorum-operator/common/api/backup.ts';
 import { fail, lacking, listed, MAX_AGE, notApplicable, pass, read, type Verdict, withAgeLimit } from '../control.ts';
 import type { BackupObservation, OrganizationObservation } from '../observations.ts';
 
-/** Maximum age of a backup. */
 const MAX_AGE_DAYS = 8;
 const DAY_MS = 86_400_000;
 
-/**
- * Checks that a destination has a recent backup with the wanted content that passed its restore test. The destination
- * check has its own age limit, independent of the control's.
- */
+/** The check of the backup destination has its own age limit, independent of the control's. */
 export function backedUp(organization: OrganizationObservation, wanted: BackupContent): Verdict {
   if (!organization.declared.hosted)
     return notApplicable('the organization runs in another cluster and is backed up there');

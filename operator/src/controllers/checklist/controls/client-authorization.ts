@@ -3,7 +3,6 @@ import { type Control, fail, MAX_AGE, pass, pending, read, type Verdict } from '
 import type { GatewayObservation, NodeObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
-/** Checks the results of the gateway's self-test calls, all of which must be refused. */
 export const clientAuthorization: Control = {
   id: 'client.authorization',
   sentence: 'Each ledger module is protected by enterprise authorization.',
@@ -42,7 +41,6 @@ function verify(node: NodeObservation): Verdict {
   );
 }
 
-/** Reads the gateway's self-test evidence. */
 export function readGatewayEvidence(node: GatewayObservation) {
   const evidence = read(node.evidence, 'the access control of the gateway', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence;

@@ -3,7 +3,6 @@ import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { NodeObservation } from '../observations.ts';
 import { hasAnswer, noAnswer, readGatewayEvidence, shownStatus } from './client-authorization.ts';
 
-/** Checks the gateway's responses to a listed and an unlisted web origin. */
 export const clientCors: Control = {
   id: 'client.cors',
   sentence: 'Cross-origin access (CORS) is configured.',

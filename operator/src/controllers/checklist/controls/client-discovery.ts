@@ -3,7 +3,6 @@ import type { NodeObservation, Observations } from '../observations.ts';
 import { verifyPeersAreMembers } from './lookups.ts';
 import { CHECK_POD_REMEDY, gethArguments, hasFlag } from './processes.ts';
 
-/** Checks the running geth's discovery flags, and that its peers are members. */
 export const clientDiscovery: Control = {
   id: 'client.discovery',
   sentence: 'Peer discovery is configured as the consortium requires.',

@@ -3,7 +3,6 @@ import { consensusSettings } from '../../../domain/consensus/import-settings.ts'
 import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
 
-/** Scrapes the gateway as Prometheus would, and checks that the latest block is recent. */
 export const clientMetrics: Control = {
   id: 'client.metrics',
   sentence: 'Metrics collection is enabled.',
@@ -33,10 +32,7 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
   return pass('the metrics report a recent block', evidence, metrics.at);
 }
 
-/**
- * Returns the block periods and timeouts that geth runs with. Undefined if geth does not report them, and callers then
- * use the declared ones.
- */
+/** Block periods and timeouts that geth runs with. If geth does not report them, callers use the declared ones. */
 export function settingsOf({ evidence }: NodeObservation, observed?: Observations) {
   const config = evidence !== undefined && 'value' in evidence ? evidence.value.door?.chainConfiguration : undefined;
   return (

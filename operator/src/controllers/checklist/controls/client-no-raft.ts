@@ -2,7 +2,6 @@ import { type Control, fail, MAX_AGE, pass, read, type Verdict } from '../contro
 import type { NodeObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY, flagsLike, gethArguments } from './processes.ts';
 
-/** Checks the consensus that the running node reports. */
 export const clientNoRaft: Control = {
   id: 'client.no-raft',
   sentence: 'Raft is not used in a network with third parties.',

@@ -3,7 +3,6 @@ import type { NodeObservation } from '../observations.ts';
 import { readGatewayEvidence } from './client-authorization.ts';
 import { flagsLike, gethArguments } from './processes.ts';
 
-/** Checks that geth has no accounts and no way to unlock one. */
 export const clientNoUnlockedAccounts: Control = {
   id: 'client.no-unlocked-accounts',
   sentence: 'The client has no unlocked accounts.',

@@ -1,7 +1,6 @@
 import { type Control, MAX_AGE } from '../control.ts';
 import { patched } from './patched.ts';
 
-/** Like host.patched, for the GoQuorum client only. */
 export const clientPatched: Control = {
   id: 'client.patched',
   sentence: 'The GoQuorum client is patched.',

@@ -4,7 +4,6 @@ import type { NodeObservation, Observations, SignerObservation } from '../observ
 import { listenersVerdict } from './listeners.ts';
 import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
 
-/** Checks TLS handshakes with the gateway's ports. */
 export const clientTls: Control = {
   id: 'client.tls',
   sentence: 'JSON-RPC traffic is encrypted with TLS in both directions.',

@@ -11,7 +11,6 @@ import type {
 const REMEDY =
   'Check whether a NetworkPolicy of the namespace opens the port (kubectl get networkpolicies), and whether the network plugin enforces policies.';
 
-/** Whether an address is IPv4 or IPv6 loopback, including IPv4-mapped addresses. */
 export function isLoopback(address: string): boolean {
   return address === '::1' || /^(::ffff:)?127\./.test(address);
 }
@@ -61,7 +60,6 @@ export function refusedIngress(
   return outdatedBy(breach, observed.at) ?? pass('a pod that is not listed cannot connect', evidence, observed.at);
 }
 
-/** Checks that a pod cannot reach forbidden destinations but can reach allowed ones. */
 export function refusedEgress(
   reading: Reading<readonly ConnectionObservation[]> | undefined,
   breach?: PolicyBreach,

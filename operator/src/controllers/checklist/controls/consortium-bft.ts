@@ -29,7 +29,6 @@ const UNDECLARED = '(not declared)';
  */
 const NEAR_BLOCKS = 10;
 
-/** Checks that the nodes agree on the consensus, and that no single organization, host or zone can halt the chain. */
 export const consortiumBft: Control = {
   id: 'consortium.bft',
   sentence: 'The network uses Byzantine fault tolerant consensus when participants do not trust each other.',

@@ -2,7 +2,6 @@ import { attestationEnds } from '../../../domain/directory/attestations.ts';
 import { attested, type Control, fail, lacking, type Verdict } from '../control.ts';
 import type { DocumentObservation, Observations } from '../observations.ts';
 
-/** Checks that each governance document has an unexpired attestation. */
 export const consortiumDocuments: Control = {
   id: 'consortium.documents',
   sentence:

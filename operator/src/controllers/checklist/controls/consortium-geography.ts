@@ -14,7 +14,6 @@ import { databaseLocation } from './database-location.ts';
 import { organizationOf } from './lookups.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
-/** Checks the region labels of the hosts and volumes of every pod, and of the payload and signer databases. */
 export const consortiumGeography: Control = {
   id: 'consortium.geography',
   sentence: 'Payload data stays in its legal jurisdiction.',
@@ -79,13 +78,11 @@ function verifySigner(
   return pods.length === 0 ? undefined : verdictOfAll(pods, check);
 }
 
-/** A pod and its volumes, if any. */
 interface Placed {
   readonly pod?: Reading<PodObservation> | undefined;
   readonly volumes?: Reading<readonly VolumeObservation[]> | undefined;
 }
 
-/** Checks that a pod and its volumes are in the allowed regions. */
 function checkRegions(
   { pod: podReading, volumes: volumesReading }: Placed,
   kubeNodes: { readonly value: readonly KubeNodeObservation[]; readonly at: Date },
@@ -121,7 +118,7 @@ function verdictOn(places: readonly Place[], allowed: readonly string[], ...time
   return fail(reason, REMEDY, evidence, ...times);
 }
 
-/** Returns the regions of a pod's Kubernetes node and volumes. An unscheduled pod can still have volumes. */
+/** An unscheduled pod can still have volumes. */
 function placesOf(
   { pod, volumes }: { readonly pod: PodObservation; readonly volumes: readonly VolumeObservation[] },
   kubeNodes: readonly KubeNodeObservation[],

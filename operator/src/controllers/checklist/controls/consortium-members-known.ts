@@ -2,7 +2,6 @@ import { type Control, fail, listed, MAX_AGE, notApplicable, pass, type Verdict 
 import type { Observations, OrganizationObservation } from '../observations.ts';
 import { hasOtherOrganizations, nodesOfOrganization, readAll, verifyPeersAreMembers } from './lookups.ts';
 
-/** Checks the peers that an organization's nodes report. */
 export const consortiumMembersKnown: Control = {
   id: 'consortium.members-known',
   sentence: 'Every participant knows all members of the consortium.',

@@ -14,7 +14,6 @@ import type { Observations, OrganizationObservation } from '../observations.ts';
 import { settingsOf } from './client-metrics.ts';
 import { addressOf, atHead, readAll } from './lookups.ts';
 
-/** Compares the share of turns that each validator sealed with its organization's declared availability. */
 export const consortiumSla: Control = {
   id: 'consortium.sla',
   sentence: 'Members provide a reasonable service level.',

@@ -5,10 +5,7 @@ import type { TesseraObservation } from '../observations.ts';
 const REMEDY =
   'In pg_hba.conf, allow Tessera only through hostssl with method cert, and set its certificate in spec.database. See docs/tessera.md.';
 
-/**
- * Checks the Tessera sidecar's test connections to the database.
- * @param closed plaintext must always be refused, and this says whether clients without a certificate must be too
- */
+/** @param closed whether clients without a certificate must be refused too. Plaintext must always be refused. */
 export function databaseRefuses(
   { declared }: Pick<TesseraObservation, 'declared'>,
   { database }: Evidence,

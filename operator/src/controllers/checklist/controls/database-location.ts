@@ -10,7 +10,6 @@ type DatabaseLocation =
   | { readonly kind: 'seen'; readonly at: Date; readonly pods: readonly DatabasePodObservation[] }
   | { readonly kind: 'unseen'; readonly verdict: Verdict };
 
-/** Locates the database of a Tessera or signer. */
 export function databaseLocation({ declared, database }: TesseraObservation | SignerObservation): DatabaseLocation {
   const { clusterRef, postgres }: DeclaredDatabase = declared.spec.database;
   if (clusterRef) {

@@ -2,7 +2,6 @@ import { type Control, fail, lacking, MAX_AGE, pass, pending, read, type Verdict
 import type { NodeObservation, Observations } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
-/** Checks the running gateway's limits and the result of its rate limit test. */
 export const hostDos: Control = {
   id: 'host.dos',
   sentence: 'The service level is maintained during a denial-of-service attack.',

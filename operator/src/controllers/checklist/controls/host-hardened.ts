@@ -14,7 +14,7 @@ export const hostHardened: Control = {
   verify: { QuorumNode: hardenedPods, HsmSigner: hardenedPods },
 };
 
-/** Containers that each kind of running pod is expected to have. */
+/** Expected containers of each kind of pod. */
 const DECLARED = {
   QuorumNode: ['geth', GATEWAY],
   TesseraNode: ['tessera', TESSERA_SIDECAR],
@@ -27,7 +27,6 @@ function hardenedPods(subject: WithPods): Verdict | undefined {
   return everyPod(subject, (pod) => hardened(pod, DECLARED[subject.kind]));
 }
 
-/** The same check for one Tessera or node, used by tessera.no-root. */
 export function hardenedPod(subject: Exclude<WithPods, { kind: 'HsmSigner' }>): Verdict {
   return hardenedPods(subject)!;
 }

@@ -4,7 +4,6 @@ import type { WithPods } from '../transient.ts';
 import { everyPod } from './processes.ts';
 import { verifyHostAgent } from './sensors.ts';
 
-/** Checks for a ready sensor on every Kubernetes node that runs ledger pods. */
 export const hostHids: Control = {
   id: 'host.hids',
   sentence: 'Hosts run an intrusion detection system.',

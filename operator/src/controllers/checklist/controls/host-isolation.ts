@@ -6,7 +6,6 @@ import { databaseLocation } from './database-location.ts';
 import { tesseraOf } from './lookups.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
-/** Checks that geth, Tessera and the databases run on different Kubernetes nodes. */
 export const hostIsolation: Control = {
   id: 'host.isolation',
   sentence: "The GoQuorum client, Tessera and Tessera's database run on separate hosts.",
@@ -15,7 +14,6 @@ export const hostIsolation: Control = {
   verify: { QuorumNode: verify },
 };
 
-/** The Kubernetes node of one pod of a component that must be isolated. */
 interface Place {
   readonly part: string;
   readonly pod: string;
@@ -66,7 +64,7 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
   return observedAndAttested(verdict, attestation(observed, 'host.isolation', node.organization, claim));
 }
 
-/** Checks that no two components share a Kubernetes node. Pods of one component may. */
+/** Pods of the same component may share a Kubernetes node. */
 function onSeparateHosts(places: readonly Place[]): Verdict {
   const times = places.map(({ at }) => at);
   const evidence = places

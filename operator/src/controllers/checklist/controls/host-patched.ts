@@ -5,7 +5,6 @@ import { CHECK_POD_REMEDY } from './processes.ts';
 /** The API server has only an image's digest and size, not its build date. */
 const AGE_OF_IMAGE = 'image age not checked (only the registry has it)';
 
-/** Checks that the running image has a digest and contains the newest release. */
 export const hostPatched: Control = {
   id: 'host.patched',
   sentence: 'Patches are managed, and the host runs the latest stable release.',

@@ -7,7 +7,6 @@ import { CHECK_POD_REMEDY } from './processes.ts';
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
 const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];
 
-/** Checks the pod's listening ports, and that only listed clients can connect. */
 export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
   sentence: 'Only previously identified systems can reach JSON-RPC.',

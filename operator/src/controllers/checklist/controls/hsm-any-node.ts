@@ -2,7 +2,6 @@ import { type Control, fail, listed, MAX_AGE, pass, type Verdict } from '../cont
 import type { SignerObservation } from '../observations.ts';
 import { readSignerStatuses } from './signers.ts';
 
-/** Counts the gateways that are ready to sign. */
 export const hsmAnyNode: Control = {
   id: 'hsm.any-node',
   sentence: 'Users are not tied to one node.',

@@ -6,7 +6,6 @@ import { readGatewayMetrics } from './signers.ts';
 /** A transaction that is not mined within this time is behind a nonce gap or cannot be mined. */
 const STUCK_SECONDS = 300;
 
-/** Checks at every gateway that no allocated nonce is stuck. */
 export const hsmConcurrentAccount: Control = {
   id: 'hsm.concurrent-account',
   sentence: 'Several users of an organization can send transactions from one account concurrently.',

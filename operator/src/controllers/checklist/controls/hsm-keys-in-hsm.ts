@@ -7,9 +7,8 @@ import { attestation, observedAndAttested } from './attestations.ts';
 import { readSignerStatuses } from './signers.ts';
 
 /**
- * Checks the attributes of account keys. Gateways read them from the token at each login, and every 30 seconds during
- * the session. PKCS#11 does not let a sensitive, non-extractable key lose those attributes, but another program can
- * replace the key.
+ * Gateways read the attributes of account keys from the token at each login, and every 30 seconds during the session.
+ * PKCS#11 does not let a sensitive, non-extractable key lose those attributes, but another program can replace the key.
  */
 export const hsmKeysInHsm: Control = {
   id: 'hsm.keys-in-hsm',
@@ -27,7 +26,6 @@ const EXPORTABLE = 'spec.token.exportable allows wrapped exports of new account,
 
 const importsOf = ({ declared }: SignerObservation) => (declared.spec.keys ?? []).filter(({ imported }) => imported);
 
-/** Returns the spec's exceptions to the rule that keys never leave the token. */
 function allowancesOf({ declared }: SignerObservation): { exportable: boolean; replaced: boolean } {
   const { exportable = false, replacements = [] } = declared.spec.token ?? {};
   return { exportable, replaced: replacements.length > 0 };
@@ -96,7 +94,7 @@ function verifyToken(signer: SignerObservation, restored: Set<string>): Verdict 
   return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), gateways.at);
 }
 
-/** Returns a gateway's accounts, including retired ones, which may still own assets. */
+/** Includes retired accounts, which may still own assets. */
 function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 'retired'>) {
   return [
     ...accounts.map((account) => ({ ...account, isRetired: false })),
@@ -104,10 +102,7 @@ function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 
   ];
 }
 
-/**
- * Only a hint: a key that can do more than sign is equally safe in the token, and its account must work until it is
- * rotated.
- */
+/** Only a hint: a key that can do more than sign is equally safe, and its account must work until it is rotated. */
 function versatileHint(names: readonly string[]): string {
   if (names.length === 0) return '';
   return `; keys that may do more than sign: ${listed(names)} (rotate these accounts, see docs/hsm.md)`;

@@ -1,7 +1,6 @@
 import { type Control, MAX_AGE } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
-/** Checks the gateway's self-test on fresh HSM signatures. */
 export const hsmLowS: Control = {
   id: 'hsm.low-s',
   sentence: 'Signatures are in the range that the chain accepts.',

@@ -9,10 +9,7 @@ import { readSignerStatuses } from './signers.ts';
 /** Maximum replica lag: four WAL segments. */
 const MAX_LAG_BYTES = 64 * 1024 * 1024;
 
-/**
- * Checks that the signer's database is replicated and backed up. The HSM needs an attestation, as does a database whose
- * replicas are not visible.
- */
+/** The HSM needs an attestation, as does a database whose replicas are not visible. */
 export const hsmRedundancy: Control = {
   id: 'hsm.redundancy',
   sentence: "The signer's data is stored redundantly.",
@@ -74,7 +71,6 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, gateways.at);
 }
 
-/** Returns the Postgres host, or else the kind of database. */
 function placeOf(database: NonNullable<SignerStatus['database']>): string {
   return database.kind === 'postgres' ? database.host : database.kind;
 }

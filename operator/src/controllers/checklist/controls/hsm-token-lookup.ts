@@ -4,7 +4,6 @@ import type { SignerObservation } from '../observations.ts';
 import { readAll } from './lookups.ts';
 import { readSignerStatuses, tokensOf } from './signers.ts';
 
-/** Compares the token that each gateway found with the declared label and serial. */
 export const hsmTokenLookup: Control = {
   id: 'hsm.token-lookup',
   sentence: "The HSM slot is found by the token's label and serial number.",

@@ -3,10 +3,7 @@ import type { GatewayObservation, SignerObservation } from '../observations.ts';
 import { hasAnswer, noAnswer, readGatewayEvidence, shownCall } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
-/**
- * Checks that each gateway refuses a well-formed JWT from an unknown issuer, and that its service login cannot sign for
- * accounts.
- */
+/** Each gateway must refuse a well-formed JWT of an unknown issuer. Its service login must not sign for accounts. */
 export const hsmTrust: Control = {
   id: 'hsm.trust',
   sentence: "Only the organization's users can use its account.",

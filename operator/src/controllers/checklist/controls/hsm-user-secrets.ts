@@ -1,9 +1,6 @@
 import { type Control, MAX_AGE } from '../control.ts';
 import { selfTest } from './user-passwords.ts';
 
-/**
- * Checks the gateway's sealing self-test: the right password unseals, and a wrong one is refused before any HSM login.
- */
 export const hsmUserSecrets: Control = {
   id: 'hsm.user-secrets',
   sentence: "A key derived from the user's password (PBKDF2) decrypts the PIN, token ID and serial number.",

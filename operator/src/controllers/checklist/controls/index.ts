@@ -55,7 +55,7 @@ import { tesseraVaultIsolated } from './tessera-vault-isolated.ts';
 import { userKeyBackup } from './user-key-backup.ts';
 import { userPasswords } from './user-passwords.ts';
 
-/** All controls, in checklist order. */
+/** In checklist order. */
 export const CONTROLS: readonly Control[] = [
   consortiumBft,
   consortiumSla,

@@ -16,7 +16,6 @@ interface Query {
   readonly at: 'observer' | 'gateways';
 }
 
-/** Checks that the metrics of the organization's gateways contain a result for a ledger observer query. */
 export function verifyLedgerQuery(
   organization: OrganizationObservation,
   observed: Observations,
@@ -84,10 +83,7 @@ function isHandedOver({ signers }: Observations, organization: string): boolean 
   return signers.some((signer) => signer.organization === organization && (isRestarting(signer) || signer.restarting));
 }
 
-/**
- * Returns the gateways of signers with placement Deployment. These observe the ledger, because the node pods then have
- * no database.
- */
+/** With placement Deployment the signer's pods observe the ledger, because the node pods have no database. */
 function ownPods({ signers }: Observations, organization: string): readonly GatewayObservation[] {
   return signers
     .filter((signer) => signer.organization === organization && signer.declared.spec.placement === 'Deployment')
@@ -101,13 +97,11 @@ export function scrapeOf(
   return metrics !== undefined && 'value' in metrics ? [{ node, metrics: metrics.value, at: metrics.at }] : [];
 }
 
-/** Whether the transaction counters exist and are all zero. */
 function nothingSent(metrics: MetricsObservation): boolean {
   const counts = [...metrics].filter(([series]) => series.startsWith('quorum_ledger_transactions_total'));
   return counts.length > 0 && counts.every(([, count]) => count === 0);
 }
 
-/** Formats each series of a metric with its value. */
 export function formatSeries(metrics: MetricsObservation, name: string): string[] {
   return [...metrics].flatMap(([series, value]) =>
     series === name || series.startsWith(`${name}{`) ? [`${series.slice(0, 120)} ${value}`] : [],

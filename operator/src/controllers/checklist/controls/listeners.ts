@@ -8,7 +8,6 @@ const MIN_VALID_DAYS = 3;
 /** Sidecars report the gateway's listener as `door`. */
 const portName = (listener: string) => `the ${listener === GATEWAY ? 'gateway' : listener} port`;
 
-/** Describes a problem with a TLS port, or returns undefined. */
 export function wrongWithListener(listener: ListenerEvidence, now: Date): string | undefined {
   const { mutual, foreign, withoutCertificate, withCertificate, oldProtocol, plaintext } = listener;
   const name = portName(listener.name);
@@ -26,7 +25,6 @@ export function wrongWithListener(listener: ListenerEvidence, now: Date): string
   return undefined;
 }
 
-/** Returns the protocol and certificate that the server presented in the test handshake. */
 function serverShown({ mutual, foreign, withoutCertificate, withCertificate }: ListenerEvidence) {
   const handshake = mutual ? withCertificate : withoutCertificate;
   if (handshake?.outcome === 'accepted') return handshake;
@@ -34,7 +32,6 @@ function serverShown({ mutual, foreign, withoutCertificate, withCertificate }: L
   return foreign && handshake?.outcome === 'refused' ? handshake.server : undefined;
 }
 
-/** Checks the TLS handshakes of the `needed` listeners. */
 export function listenersVerdict(
   listeners: readonly ListenerEvidence[],
   needed: readonly string[],

@@ -2,13 +2,9 @@ import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict 
 import type { Observations } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 
-/** Required consensus alerts. */
 const NEEDED = ['QuorumChainStalled', 'QuorumProposerMissesTurns', 'QuorumValidatorSetDiffers'] as const;
 
-/**
- * Checks that the alert rules are installed. The operator may not query Prometheus, so their evaluation needs an
- * attestation.
- */
+/** The operator may not query Prometheus, so the evaluation of the installed rules needs an attestation. */
 export const logsAlerts: Control = {
   id: 'logs.alerts',
   sentence: 'Consensus anomalies raise alerts.',

@@ -4,7 +4,6 @@ import { backedUp } from './backups.ts';
 import { organizationOf } from './lookups.ts';
 import { readGatewayMetrics } from './signers.ts';
 
-/** Checks the gateways' verification of the audit log, and the log's backup. */
 export const logsBackup: Control = {
   id: 'logs.backup',
   sentence: 'Logs are backed up and verified.',

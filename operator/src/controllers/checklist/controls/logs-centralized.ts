@@ -11,10 +11,7 @@ const collector = {
     'Run a collector with the configuration of the chart (logging.collector) on every Kubernetes node, and set the Helm value checklist.collectors.',
 };
 
-/**
- * Checks for a log collector on every Kubernetes node that runs ledger pods. The operator may not read the log store,
- * so delivery needs an attestation.
- */
+/** The operator may not read the log store, so delivery needs an attestation. */
 export const logsCentralized: Control = {
   id: 'logs.centralized',
   sentence: 'All activity is logged centrally.',

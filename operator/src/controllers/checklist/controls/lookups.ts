@@ -43,7 +43,7 @@ export function organizationOf(observed: Observations, name: string): Organizati
   return observed.organizations.find((organization) => organization.name === name);
 }
 
-/** Returns the node's address as geth reports it, in lower case. */
+/** In lower case. */
 export function addressOf({ status }: NodeObservation): string | undefined {
   return status !== undefined && 'value' in status ? status.value.address?.toLowerCase() : undefined;
 }
@@ -57,12 +57,10 @@ export function tesseraOf(observed: Observations, node: NodeObservation): Tesser
   return observed.tesseras.find((tessera) => tessera.name === name && tessera.namespace === namespace);
 }
 
-/** Returns a node's reported status, which is empty if the node was not observed. */
 function reported({ status }: NodeObservation): Partial<NodeStatus> {
   return status !== undefined && 'value' in status ? status.value : {};
 }
 
-/** Node keys and addresses that identify a peer as a member. */
 interface Members {
   readonly keys: ReadonlySet<string | undefined>;
   /** Validator addresses reported by any node. */
@@ -72,9 +70,7 @@ interface Members {
 /** Cache, so that members are computed once per round and not once per node. */
 const membersOf = new WeakMap<Observations, Members>();
 
-/**
- * Collects the members: local nodes by their reported keys, remote nodes by their declared enodes, and all validators.
- */
+/** Local nodes count by their reported keys, remote nodes by their declared enodes. */
 function members(observed: Observations): Members {
   const known = membersOf.get(observed);
   if (known) return known;
@@ -94,7 +90,6 @@ function members(observed: Observations): Members {
   return found;
 }
 
-/** Fails if any of the nodes has a peer that is not a member. Otherwise returns undefined. */
 export function verifyPeersAreMembers(
   nodes: readonly NodeObservation[],
   observed: Observations,
@@ -119,7 +114,6 @@ export function verifyPeersAreMembers(
   return fail('a peer is not a member of the consortium', remedy, shown, at);
 }
 
-/** Whether another organization has a node in this cluster that reports its key. */
 export function hasOtherOrganizations(organization: string, observed: Observations): boolean {
   return observed.nodes.some((node) => node.organization !== organization && reported(node).enodeId !== undefined);
 }

@@ -4,10 +4,6 @@ import { findRelease, isCurrent, isStandIn } from '../releases.ts';
 import { attestation } from './attestations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
-/**
- * Compares geth's reported version with the release table. A release past its end of support needs an attestation,
- * which expires.
- */
 export function patched(control: string, node: NodeObservation, observed: Observations): Verdict {
   const status = read(node.status, 'the version of geth', CHECK_POD_REMEDY);
   if (!status.known) return status.verdict;

@@ -3,20 +3,16 @@ import { fail, listed, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, ReplicaObservation } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 
-/** Remedy for a pod that cannot be observed. */
 export const CHECK_POD_REMEDY =
   'Check with kubectl describe pod that the pod runs, and that its sidecar answers the operator on port 9443.';
 
-/** Checks every pod of an object. Returns undefined for a signer whose gateways run in node pods. */
+/** Returns undefined for a signer whose gateways run in node pods. */
 export function everyPod(subject: WithPods, check: (pod: ReplicaObservation) => Verdict): Verdict | undefined {
   if (subject.kind === 'HsmSigner' && subject.declared.spec.placement !== 'Deployment') return undefined;
   return subject.kind === 'QuorumNode' ? check(subject) : verdictOfAll(podsOf(subject), check);
 }
 
-/**
- * Combines the verdicts of several pods. The evidence names all pods, or only the failing ones. An observed failure
- * takes precedence over a pending one.
- */
+/** The evidence names all pods, or only the failing ones. An observed failure outranks a pending one. */
 export function verdictOfAll<P extends Pick<ReplicaObservation, 'name'>>(
   pods: readonly P[],
   check: (pod: P) => Verdict,
@@ -36,7 +32,6 @@ export function verdictOfAll<P extends Pick<ReplicaObservation, 'name'>>(
   return pass(first.verdict.reason, evidence, ...results.flatMap(({ verdict }) => verdict.observedAt ?? []));
 }
 
-/** Applies one check to every process of a pod. */
 export function everyProcess(
   subject: Pick<ReplicaObservation, 'evidence'>,
   wrongWith: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
@@ -59,7 +54,6 @@ export function everyProcess(
 
 const NO_CAPABILITIES = /^0*$/;
 
-/** Describes how a process is not hardened, or returns undefined. */
 export function notHardened(process: ProcessEvidence, evidence: Evidence): string | undefined {
   const { uid, capabilities, noNewPrivileges, seccomp } = process;
   if ([uid.real, uid.effective, uid.saved, uid.filesystem].includes(0)) return 'runs as root';
@@ -74,12 +68,10 @@ export function notHardened(process: ProcessEvidence, evidence: Evidence): strin
   return undefined;
 }
 
-/** Summarizes a process's hardening for the evidence. */
 export function hardeningShown({ uid, capabilities, noNewPrivileges, seccomp, readOnlyRoot }: ProcessEvidence): string {
   return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, root file system ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
 }
 
-/** Describes why a process could dump core, or returns undefined. */
 export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): string | undefined {
   if (coreLimit === undefined) return 'RLIMIT_CORE cannot be read';
   if (coreLimit.soft !== 0) return 'RLIMIT_CORE is not 0';
@@ -87,7 +79,6 @@ export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): stri
   return undefined;
 }
 
-/** Reads the command line of the running geth. */
 export function gethArguments(node: NodeObservation) {
   const observed = read(node.evidence, 'the arguments of geth', CHECK_POD_REMEDY);
   if (!observed.known) return observed;
@@ -99,12 +90,10 @@ export function gethArguments(node: NodeObservation) {
   return { known: true as const, at: observed.at, value: geth.command };
 }
 
-/** Whether a flag is present, as `--flag` or `--flag=value`. */
 export function hasFlag(command: readonly string[], flag: string): boolean {
   return command.some((part) => part === flag || part.startsWith(`${flag}=`));
 }
 
-/** Returns the names of the flags that match a pattern. */
 export function flagsLike(command: readonly string[], pattern: RegExp): string[] {
   return command.filter((part) => pattern.test(part)).map((part) => part.split('=')[0]!);
 }

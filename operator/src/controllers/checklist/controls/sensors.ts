@@ -3,7 +3,6 @@ import { fail, lacking, pass, read, type Verdict } from '../control.ts';
 import type { HostAgentObservation, PodObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
-/** Checks that a sensor or collector is ready on the pod's Kubernetes node. */
 export function verifyHostAgent(
   subject: { readonly pod?: Reading<PodObservation> },
   agents: Reading<readonly HostAgentObservation[] | undefined> | undefined,

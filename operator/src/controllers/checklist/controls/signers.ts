@@ -8,7 +8,6 @@ type Gateways =
   | { readonly known: true; readonly at: Date; readonly value: readonly (SignerStatus & { readonly node: string })[] }
   | { readonly known: false; readonly verdict: Verdict };
 
-/** Reads the signer status of each of a signer's gateways. */
 export function readSignerStatuses(signer: SignerObservation): Gateways {
   const remedy = 'Name the HsmSigner in signerRef of QuorumNodes, and check their condition Ready.';
   if (signer.gateways.length === 0) return { known: false, verdict: fail('no gateway uses this signer', remedy) };
@@ -29,7 +28,6 @@ export function readSignerStatuses(signer: SignerObservation): Gateways {
   return { known: true, at: status.at, value };
 }
 
-/** Reads the metrics of all of a signer's gateways. Fails if any gateway could not be scraped. */
 export function readGatewayMetrics({ gateways }: SignerObservation) {
   const remedy = 'Check condition Ready of its nodes, and whether their gateways answer on port 9443.';
   if (gateways.length === 0) return { known: false as const, verdict: fail('no gateway uses this signer', remedy) };
@@ -40,10 +38,7 @@ export function readGatewayMetrics({ gateways }: SignerObservation) {
   );
 }
 
-/**
- * Returns the tokens that a running gateway uses, or none if it was not observed. Older sidecars do not report all
- * tokens.
- */
+/** Empty if the gateway was not observed. Older sidecars do not report all tokens. */
 export function tokensOf({ evidence }: GatewayObservation): Pick<GatewayEvidence, 'token' | 'serviceToken'> {
   return (evidence !== undefined && 'value' in evidence ? evidence.value.door : undefined) ?? {};
 }

@@ -3,7 +3,6 @@ import type { Observations, TesseraObservation } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 import { tesseraVaultIsolated } from './tessera-vault-isolated.ts';
 
-/** Probes whether the vault is reachable. Its administrators' access needs an attestation. */
 export const tesseraAllowlistMfa: Control = {
   id: 'tessera.allowlist-mfa',
   sentence: 'Access to the secret storage requires an allowed address and multi-factor authentication.',

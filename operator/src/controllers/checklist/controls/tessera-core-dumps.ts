@@ -4,7 +4,6 @@ import { type Control, MAX_AGE, type Verdict } from '../control.ts';
 import type { WithPods } from '../transient.ts';
 import { dumpsCores, everyPod, everyProcess } from './processes.ts';
 
-/** Checks the core dump limits and filters of Tessera, geth and the sidecars that hold keys. */
 export const tesseraCoreDumps: Control = {
   id: 'tessera.core-dumps',
   sentence: 'Core dumps are disabled.',

@@ -7,7 +7,6 @@ import type { Observations, TesseraPodObservation } from '../observations.ts';
 import { listedConnect, refusedEgress, refusedIngress } from './connectivity.ts';
 import { verdictOfAll } from './processes.ts';
 
-/** Checks that forbidden ingress and egress are blocked, and that allowed connections work. */
 export const tesseraFirewall: Control = {
   id: 'tessera.firewall',
   sentence: 'Inbound and outbound connections are limited to consumers, the vault, DNS and NTP.',

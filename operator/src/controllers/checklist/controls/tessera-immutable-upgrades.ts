@@ -2,7 +2,6 @@ import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict 
 import type { NodeObservation, ReplicaObservation, TesseraObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
 
-/** Compares the running image digests with the declared ones. */
 export const tesseraImmutableUpgrades: Control = {
   id: 'tessera.immutable-upgrades',
   sentence: 'Upgrades are frequent and immutable.',

@@ -2,7 +2,6 @@ import { type Control, fail, MAX_AGE } from '../control.ts';
 import { backedUp } from './backups.ts';
 import { organizationOf } from './lookups.ts';
 
-/** Checks for a backup that contains Tessera's keys. */
 export const tesseraKeyBackup: Control = {
   id: 'tessera.key-backup',
   sentence: "Tessera's keys have offline backups.",

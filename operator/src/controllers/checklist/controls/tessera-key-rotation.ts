@@ -4,10 +4,8 @@ import type { KeyObservation, Observations, TesseraObservation, TesseraPodObserv
 import { attestation, observedAndAttested } from './attestations.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
-/** Maximum age of the current key. */
 const MAX_AGE_DAYS = 365;
 
-/** Checks the age of the current key, and that every Tessera pod still serves all old keys. */
 export const tesseraKeyRotation: Control = {
   id: 'tessera.key-rotation',
   sentence: 'The secret storage supports key rotation.',

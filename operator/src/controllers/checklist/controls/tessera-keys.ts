@@ -2,7 +2,6 @@ import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict 
 import type { ReplicaObservation, TesseraObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
-/** Checks each key's source, and that no plaintext key remains in a Secret or in a volume of the running pod. */
 export const tesseraKeys: Control = {
   id: 'tessera.keys',
   sentence: "Tessera's keys are kept in an HSM or a vault.",

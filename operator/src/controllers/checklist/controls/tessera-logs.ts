@@ -1,7 +1,6 @@
 import { type Control, MAX_AGE } from '../control.ts';
 import { collected } from './logs-centralized.ts';
 
-/** Like logs.centralized, for Tessera pods. */
 export const tesseraLogs: Control = {
   id: 'tessera.logs',
   sentence: "Tessera's logs are collected centrally.",

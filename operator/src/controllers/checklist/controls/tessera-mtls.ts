@@ -8,7 +8,6 @@ import { tesseraOf } from './lookups.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 import { undeclared } from './tessera-segment.ts';
 
-/** Checks TLS handshakes with every port of every Tessera pod, and with its database. */
 export const tesseraMtls: Control = {
   id: 'tessera.mtls',
   sentence: 'Tessera uses mutual TLS with every dependency.',
@@ -46,10 +45,7 @@ function mutual(pod: TesseraPodObservation, tessera: TesseraObservation, now: Da
   );
 }
 
-/**
- * The ThirdParty API has no authentication, so it must be reachable only by the Tessera sidecar, through a shared
- * in-memory Unix socket.
- */
+/** The ThirdParty API has no authentication, so only the sidecar may reach it, through an in-memory Unix socket. */
 function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
   const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
   if (socket === undefined || listening === undefined)
@@ -68,10 +64,7 @@ function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
 
 const TESSERA_UP = 'quorum_node_tessera_up';
 
-/**
- * Checks that a node can connect to Q2T. Q2T trusts only the CA of the organization's nodes, so only a node can prove
- * that it accepts clients.
- */
+/** Q2T trusts only the CA of the organization's nodes, so only a node can prove that it accepts clients. */
 function nodesAdmitted(tessera: TesseraObservation, observed: Observations): Verdict | undefined {
   const users = observed.nodes.filter((node) => tesseraOf(observed, node) === tessera);
   if (users.length === 0) return undefined;

@@ -3,10 +3,7 @@ import type { Observations, TesseraObservation, TesseraPodObservation } from '..
 import { databaseRefuses } from './database-access.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
-/**
- * Checks that no credential is in process arguments, which other containers can read, and that the database refuses
- * plaintext connections.
- */
+/** Process arguments must hold no credential, because other containers can read them. */
 export const tesseraNoPlaintextConnection: Control = {
   id: 'tessera.no-plaintext-connection',
   sentence: 'No connection string is stored in plain text.',

@@ -2,7 +2,6 @@ import { type Control, MAX_AGE } from '../control.ts';
 import { hardenedPod } from './host-hardened.ts';
 import { remoteManagementRefused } from './host-no-remote-management.ts';
 
-/** Combines host.hardened and host.no-remote-management for Tessera pods. */
 export const tesseraNoRoot: Control = {
   id: 'tessera.no-root',
   sentence: "Tessera's host allows no remote root access.",

@@ -8,7 +8,6 @@ import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
 const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
 
-/** Checks Tessera's listening ports, and that connections from outside its segment are blocked. */
 export const tesseraSegment: Control = {
   id: 'tessera.segment',
   sentence: 'Tessera runs in an independent network segment.',
@@ -19,7 +18,6 @@ export const tesseraSegment: Control = {
   verify: { TesseraNode: ({ pods }, observed) => verdictOfAll(pods, (pod) => verify(pod, observed)) },
 };
 
-/** Returns the non-loopback sockets on ports that a Tessera pod should not have. */
 export function undeclared(listening: readonly ListeningSocket[]): ListeningSocket[] {
   return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
 }

@@ -5,7 +5,6 @@ import { isTransient, podsOf } from '../transient.ts';
 import { readAll } from './lookups.ts';
 import { tokensOf } from './signers.ts';
 
-/** Checks that no two organizations share a vault path, a vault credential or a token. */
 export const tesseraSingleTenancy: Control = {
   id: 'tessera.single-tenancy',
   sentence: 'The secret storage has a single tenant.',
@@ -72,7 +71,6 @@ function vaultPlaces({ tesseras }: Observations): Held[] {
   );
 }
 
-/** Lists the Tesseras' vault credentials, identified by fingerprint. */
 function vaultCredentials({ tesseras }: Observations) {
   const users = tesseras.filter(({ declared }) => declared.spec.keys.some(({ vault }) => vault !== undefined));
   if (users.length === 0) return { known: true as const, at: [], value: [] };
@@ -84,7 +82,6 @@ function vaultCredentials({ tesseras }: Observations) {
   return { known: true as const, at: [all.at], value };
 }
 
-/** Lists the tokens that the running gateways use. */
 function tokens({ signers }: Observations): Held[] {
   return signers.flatMap(({ gateways, organization }) =>
     gateways.flatMap((gateway) => {

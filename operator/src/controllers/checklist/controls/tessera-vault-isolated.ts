@@ -4,7 +4,6 @@ import type { Observations, TesseraObservation, TesseraPodObservation } from '..
 import { refusedIngress } from './connectivity.ts';
 import { verdictOfAll } from './processes.ts';
 
-/** Checks that a pod that is not a consumer of the vault cannot connect to it. */
 export const tesseraVaultIsolated: Control = {
   id: 'tessera.vault-isolated',
   sentence: 'The secret storage is isolated from the external network.',

@@ -1,7 +1,6 @@
 import { type Control, MAX_AGE } from '../control.ts';
 import { backedUp } from './backups.ts';
 
-/** Checks for an encrypted backup of the node keys that passed its restore test. */
 export const userKeyBackup: Control = {
   id: 'user.key-backup',
   sentence: 'Encrypted private keys are backed up.',

@@ -22,7 +22,6 @@ const MAX_AGE_SECONDS = 900;
 
 type TestName = Exclude<keyof SelfTests, 'time'>;
 
-/** Checks the result of one self-test on every gateway of a signer. */
 export function selfTest(
   { gateways }: SignerObservation,
   { now }: Observations,

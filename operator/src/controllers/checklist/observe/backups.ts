@@ -5,7 +5,6 @@ import type { BackupObservation } from '../observations.ts';
 import { observeDestination } from './destination-checks.ts';
 import type { Readings } from './readings.ts';
 
-/** Observes an organization's QuorumBackups in a namespace, and the contents of each destination. */
 export function observeBackups(
   deps: Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>,
   readings: Readings,

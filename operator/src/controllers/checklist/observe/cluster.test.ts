@@ -12,10 +12,7 @@ const answers = {
 } as const;
 type Answer = keyof typeof answers | 'none';
 
-/**
- * Fakes an API server that refuses exec, except in the namespaces given. Returns a function that runs one round, 20 s
- * after the previous one.
- */
+/** The fake API server refuses exec unless `responses` overrides it. Each call runs one round, 20 s later. */
 function clusterOf(namespaces: readonly string[], responses: Record<string, Answer>) {
   let now = new Date('2026-01-01T00:00:00Z');
   const clock = () => now;

@@ -74,10 +74,7 @@ function observeKubeNodes({ informers, now }: Deps): Reading<KubeNodeObservation
   return { at: now(), value };
 }
 
-/**
- * Tests exec in each namespace, and the bypass through nodes/proxy. Each response is cached separately, because
- * namespaces can differ.
- */
+/** Tests exec, and its bypass through nodes/proxy. Namespaces can differ, so each response is cached separately. */
 async function observeRefusals(
   deps: Deps,
   readings: Readings,
@@ -120,7 +117,6 @@ async function testRefusal({ client }: Deps, what: string, path: string): Promis
   }
 }
 
-/** Lists sensor or collector pods by the configured labels. */
 async function observeHostAgents(
   { client, now }: Deps,
   readings: Readings,

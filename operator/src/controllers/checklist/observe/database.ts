@@ -12,9 +12,8 @@ import type { Readings } from './readings.ts';
 import { observeVolumes } from './volumes.ts';
 
 /**
- * Observes a database's pods and volumes. They are read from the API server, because the operator caches only its own
- * pods. Returns nothing if the pods are unknown or outside the organization's namespaces, where the operator has no
- * permission or has it for another organization.
+ * Reads from the API server, because the operator caches only its own pods. Returns nothing if the pods are unknown or
+ * outside the organization's namespaces, where the operator has no permission or has it for another organization.
  */
 export async function observeDatabase(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,

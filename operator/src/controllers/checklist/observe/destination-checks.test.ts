@@ -48,12 +48,10 @@ function cluster(destination: object = VOLUME) {
     backup,
     policies,
     jobs: () => jobs.map(({ metadata }) => metadata.name),
-    /** Advances the clock by `seconds` and observes the destination. */
     observe: (seconds = 0) => {
       now += seconds * 1000;
       return observeDestination(deps as never, backup as unknown as QuorumBackup);
     },
-    /** Finishes the newest Job's pod with this termination message. */
     end: (message: object) => {
       const job = jobs.at(-1)!;
       const terminated = { exitCode: 0, finishedAt: new Date(now).toISOString(), message: JSON.stringify(message) };

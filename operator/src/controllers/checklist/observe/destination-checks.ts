@@ -38,7 +38,7 @@ export async function observeDestination(
   backup: QuorumBackup,
 ): Promise<Reading<StoreFindings> | undefined> {
   const now = deps.now();
-  // An unused volume binds to the host of its first pod, which must be the backup's pod.
+  // An unbound volume binds to the host of the first pod that mounts it, so a backup must run before any check.
   if (backup.status?.lastBackup === undefined) return { at: now, error: 'no backup has completed yet' };
   const checks = destinationChecksOf(deps.informers, backup);
   const newest = checks.find(({ outcome }) => outcome !== 'lost');

@@ -3,7 +3,6 @@ import { isTransient } from '../transient.ts';
 
 /** A connection that opened this often within the window counts as open until it stops flapping. */
 const FLAPPING = { openings: 3, windowMs: 600_000 } as const;
-/** A connection that no probe has reported as open for this long is forgotten. */
 const FORGET_MS = 3_600_000;
 
 /** The result of one attempt at a connection that NetworkPolicies must block. */
@@ -37,17 +36,14 @@ export class Enforcement {
     return this.#breach;
   }
 
-  /**
-   * Time at which a forbidden connection last opened or closed, in Unix milliseconds. Older probes must be repeated.
-   */
+  /** When a forbidden connection last opened or closed, in Unix milliseconds. Older probes must be repeated. */
   get changedAt(): number {
     return this.#changedAt;
   }
 
   /**
-   * Records the probe results of a consortium.
-   * @param egressAt start of its latest round of egress probes, shared so that results of one round do not outdate each
-   * other
+   * @param egressAt start of the consortium's latest round of egress probes, shared so that results of one round do not
+   * outdate each other
    * @returns whether a forbidden connection opened or closed
    */
   record(observed: Pick<Observations, 'now' | 'nodes' | 'tesseras'>, egressAt: Date): boolean {

@@ -5,10 +5,8 @@ import type { GatewayObservation, TesseraStatusObservation } from '../observatio
 import { parseMetrics } from './metrics-text.ts';
 import type { Readings } from './readings.ts';
 
-/** Maximum number of concurrent requests to gateways. */
 const CONCURRENCY = 16;
 
-/** Address of a gateway, and the cache key of its responses. */
 export interface GatewayAddress {
   readonly name: string;
   /** Identifies the pod, so that a replacement pod does not inherit cached responses. */
@@ -16,7 +14,6 @@ export interface GatewayAddress {
   readonly target: GatewayTarget;
 }
 
-/** Reads a gateway's evidence, status and metrics concurrently. */
 export async function queryGateway(
   gateways: GatewayClient,
   readings: Readings,
@@ -30,7 +27,7 @@ export async function queryGateway(
   return { name, evidence, status, metrics };
 }
 
-/** Reads a Tessera sidecar's evidence and status. Its status has a different shape from a gateway's. */
+/** A Tessera sidecar's status has a different shape from a gateway's. */
 export async function queryTesseraSidecar(
   gateways: GatewayClient,
   readings: Readings,
@@ -43,7 +40,7 @@ export async function queryTesseraSidecar(
   return { evidence, status };
 }
 
-/** Maps items with limited concurrency, keeping their order. */
+/** Keeps the order of the items. */
 export async function mapConcurrently<T, R>(
   items: readonly T[],
   work: (item: T, index: number) => Promise<R>,

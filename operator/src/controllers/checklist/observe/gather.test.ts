@@ -28,7 +28,6 @@ const pod = (ordinal: number, phase = 'Running'): Pod => ({
   status: { phase, podIP: `10.0.0.${ordinal}` },
 });
 
-/** Fakes a cluster with one Tessera and one signer, whose pods a test can change between rounds. */
 function cluster(replicas: number, database: object = {}) {
   const state = { pods: [] as Pod[], nodes: [] as QuorumNode[], now: NOW };
   const asked: string[] = [];

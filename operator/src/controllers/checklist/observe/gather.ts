@@ -35,7 +35,6 @@ import { observeVolumes } from './volumes.ts';
 
 export type ObserveDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'gateways' | 'now'>;
 
-/** Observes everything that belongs to a consortium in this cluster. */
 export async function observe(
   deps: ObserveDeps,
   readings: Readings,
@@ -75,7 +74,6 @@ export async function observe(
   };
 }
 
-/** Lists the consortium's node pods whose QuorumNode is deleted or being deleted. */
 function leavingPods(
   { informers }: Pick<ObserveDeps, 'informers'>,
   consortium: string,
@@ -94,7 +92,7 @@ function leavingPods(
     .map(({ metadata }) => metadata.name);
 }
 
-/** Reads a pod from the cache, which a watch keeps current. While a pod is being replaced, its last reading is used. */
+/** A watch keeps the pod cache current. While a pod is being replaced, its last reading is used. */
 function observePod(
   deps: ObserveDeps,
   readings: Readings,
@@ -162,10 +160,7 @@ async function observeTessera(
   return { kind: 'TesseraNode', namespace, name, organization, declared, pods, ...own };
 }
 
-/**
- * Maximum number of a Tessera's pods whose sidecars are queried: two replicas and two replacements. Further pods count
- * as not observed.
- */
+/** Limit of pods queried per Tessera: two replicas and two replacements. Further pods count as not observed. */
 const MAX_PODS = 4;
 
 /** Names the pods that a Tessera should have, and any other running ones, such as a surge pod during a restart. */
@@ -205,7 +200,6 @@ async function observeTesseraPod(
   return { name: of.pod, pod, ...tesseraSidecar, volumes, ...probeResults.of(uid) };
 }
 
-/** Observes a signer. Its gateways are those of the nodes that refer to it, or its own pods. */
 async function observeSigner(
   deps: ObserveDeps,
   readings: Readings,

@@ -14,10 +14,7 @@ export interface IngressProbePlan {
   readonly targets: readonly { readonly address: string; readonly port: number }[];
 }
 
-/**
- * Builds the ingress probe Job. Its pod runs in the operator's namespace and no policy lists it, so any pod can reach
- * what it reaches. It is as restricted as ledger pods, has no service account token, and exits within four minutes.
- */
+/** The probe pod runs in the operator's namespace and no policy lists it, so any pod can reach what it reaches. */
 export function ingressProbeJob({ name, namespace, image, consortium, targets }: IngressProbePlan): Job {
   const own = {
     [labels.managedBy]: MANAGED_BY,

@@ -21,25 +21,21 @@ import type {
 import { INGRESS_PROBE_NAME, ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './ingress-probe-job.ts';
 import { type Target, withPods } from './probe-results.ts';
 
-/** Maximum number of connections per Job. */
+/** Connections per Job. */
 const MAX_TARGETS = 400;
-/** Maximum number of addresses probed per host name. */
+/** Addresses probed per host name. */
 const MAX_ADDRESSES = 2;
 /** Interval between probes when nothing changes. */
 const INTERVAL_SECONDS = 600;
 /** Minimum interval between two Jobs, however often policies change. */
 const MIN_INTERVAL_SECONDS = 20;
-/**
- * Consortium annotation. Any new value triggers an immediate probe, for use after a change that the operator cannot
- * see.
- */
+/** Consortium annotation. A new value triggers a probe at once, for changes that the operator cannot see. */
 export const PROBE_REQUEST_ANNOTATION = `${GROUP}/try-connections`;
 /**
  * Time that a round waits for the Job it started, so that a policy change has its verdict within a minute. A longer
  * wait would let the round's other observations expire.
  */
 const WAIT_MS = 15_000;
-/** A Job without a result after this time has failed. */
 const TIMEOUT_SECONDS = 270;
 
 type Deps = Pick<ControllerDeps, 'client' | 'config' | 'now'>;
@@ -105,7 +101,6 @@ export class IngressProbe {
     return new Map([...(found ?? []), ...(await this.#awaitResult(consortium, state))]);
   }
 
-  /** Waits briefly for the result of the Job that has just started. */
   async #awaitResult(consortium: string, state: State): Promise<ReadonlyMap<string, Reading<IngressProbeObservation>>> {
     const until = performance.now() + this.#waitMs;
     while (state.running !== undefined && performance.now() < until) {
@@ -119,7 +114,6 @@ export class IngressProbe {
     return new Map();
   }
 
-  /** Whether a Job is running whose result has not been collected. */
   isRunning(consortium: string): boolean {
     return this.#states.get(consortium)?.running !== undefined;
   }
@@ -136,7 +130,6 @@ export class IngressProbe {
     const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(observed)])]);
     const pods = Map.groupBy([...targetsOf(observed), ...(await vaultsOf(observed))], ({ pod }) => pod);
     const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(requested, policies, own)]));
-    // Forget pods that no longer exist.
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
     const next = dueFirst(networks, state.tried, now, changedAt);
     if (next === undefined) return;
@@ -164,7 +157,6 @@ export class IngressProbe {
     ]);
   }
 
-  /** Lists the name, UID and generation of every NetworkPolicy in the namespaces. */
   async #policies(namespaces: readonly string[]): Promise<string> {
     const { client } = this.#deps;
     const lists = await Promise.all(namespaces.map((namespace) => client.list(NETWORKPOLICIES, { namespace })));
@@ -263,7 +255,6 @@ function listeningPods(observed: Pick<Observations, 'nodes' | 'tesseras'>) {
   return withPods(observed).filter(({ transient }) => !transient);
 }
 
-/** Lists the ports that an unlisted pod must not reach. */
 export function targetsOf(observed: Pick<Observations, 'nodes' | 'tesseras'>): PodTarget[] {
   return listeningPods(observed).flatMap(({ subject, pod }) =>
     portsOf(subject).map(({ what, port }) => ({
@@ -275,10 +266,7 @@ export function targetsOf(observed: Pick<Observations, 'nodes' | 'tesseras'>): P
   );
 }
 
-/**
- * Lists the Tesseras' vaults at their current addresses. Skips a vault whose name does not resolve.
- * @param resolve returns all addresses of a host name
- */
+/** Lists the Tesseras' vaults at their current addresses. Skips a vault whose name does not resolve. */
 export async function vaultsOf(
   observed: Pick<Observations, 'nodes' | 'tesseras'>,
   resolve: (name: string) => Promise<readonly { readonly address: string }[]> = (name) => lookup(name, { all: true }),
@@ -301,10 +289,7 @@ export async function vaultsOf(
   return found.flat();
 }
 
-/**
- * Returns the namespaces of in-cluster vaults, from their Service names. The policies there control access to the
- * vaults.
- */
+/** Namespaces of in-cluster vaults, from their Service names. The policies there control access to the vaults. */
 function vaultNamespaces({ tesseras }: Pick<Observations, 'tesseras'>): string[] {
   return tesseras
     .flatMap(({ declared }) => declared.spec.keys.flatMap(({ vault }) => (vault ? [vaultLocation(vault).url] : [])))

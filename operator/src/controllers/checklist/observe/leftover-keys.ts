@@ -13,7 +13,7 @@ import type { Readings } from './readings.ts';
 /** Minimum interval between listings of all Secrets in a namespace: once per round, however often pods change. */
 const INTERVAL_SECONDS = 15;
 
-/** Matches 32 bytes in base64. */
+/** 32 bytes in base64. */
 const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
 
 /**
@@ -64,10 +64,7 @@ export function holdsLeftoverKey(
   });
 }
 
-/**
- * Returns each value as text, and also decoded as a UTF-16 key file. kubectl puts such a file in a ConfigMap's
- * `binaryData`.
- */
+/** Also decodes each value as a UTF-16 key file. kubectl puts such a file in a ConfigMap's `binaryData`. */
 function textsOf(object: Secret | ConfigMap): string[] {
   const decode = (values: Record<string, string> | undefined, encoding: BufferEncoding): Buffer[] =>
     Object.values(values ?? {}).map((value) => Buffer.from(value, encoding));

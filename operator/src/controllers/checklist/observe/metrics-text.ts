@@ -4,7 +4,6 @@ import type { MetricsObservation } from '../observations.ts';
 const WANTED =
   /^(quorum_node_(block|block_timestamp_seconds|peers|tessera_up)|quorum_ledger_(leader|lag_blocks|block|refused_total|transactions_total|account_transactions_total|contracts_total|blocks_total)|quorum_signer_(audit_faults|audit_verified_timestamp_seconds|nonce_gap|oldest_open_seconds|database_up))(\{|$)/;
 
-/** Parses the series that controls use from Prometheus text format. */
 export function parseMetrics(text: string): MetricsObservation {
   const observed = new Map<string, number>();
   for (const line of text.split('\n')) {

@@ -2,12 +2,11 @@ import type { Container, ContainerStatus, Pod, Volume } from '@quorum-operator/c
 import { podIsReady, readySince } from '../../../domain/workload/pod.ts';
 import type { ContainerObservation, PodObservation } from '../observations.ts';
 
-/** Whether a pod has terminated for good, as after an eviction. Such a pod is still listed. */
+/** A pod that has terminated for good, as after an eviction, is still listed. */
 export function hasEnded({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
-/** Reduces a live pod to the fields that controls use. */
 export function podObservation(pod: Pod): PodObservation {
   const { spec, status = {}, metadata } = pod;
   const ready = podIsReady(pod);

@@ -14,10 +14,9 @@ import { isTransient, podsOf } from '../transient.ts';
 import { mapConcurrently } from './gateways.ts';
 import type { Readings } from './readings.ts';
 
-/** Maximum number of forbidden connections that one pod probes per round. */
+/** Forbidden connections that one pod probes per round. */
 const MAX_TARGETS = 6;
 
-/** A connection to probe. `what` describes it in reports. */
 export interface Target {
   readonly what: string;
   /** The host name that resolved to the address, if any. */
@@ -28,7 +27,6 @@ export interface Target {
   readonly listed?: true;
 }
 
-/** Requests egress probes from a pod's sidecar. */
 export type RequestEgressProbe = (
   target: GatewayTarget,
   targets: readonly { readonly address: string; readonly port: number }[],
@@ -55,7 +53,6 @@ export class ProbeResults {
     return { ...(egress === undefined ? {} : { egress }), ...(ingressProbe === undefined ? {} : { ingressProbe }) };
   }
 
-  /** Probes each pod's egress to forbidden and to allowed destinations. */
   async probeEgress(
     observed: Observations,
     ask: RequestEgressProbe,
@@ -82,7 +79,6 @@ export class ProbeResults {
     this.#forget(new Set(subjects.map(({ pod }) => pod.uid)));
   }
 
-  /** Stores the results of an ingress probe. */
   recordIngress(found: ReadonlyMap<string, Reading<IngressProbeObservation>>): void {
     for (const [uid, reading] of found) this.#ingress.set(uid, reading);
   }
@@ -102,7 +98,6 @@ interface PodOf {
   readonly transient: boolean;
 }
 
-/** Lists the node and Tessera pods that have an IP address. */
 export function withPods(observed: Pick<Observations, 'nodes' | 'tesseras'>): PodOf[] {
   return [...observed.nodes, ...observed.tesseras].flatMap((subject) =>
     podsOf(subject).flatMap(({ pod }) =>
@@ -113,10 +108,7 @@ export function withPods(observed: Pick<Observations, 'nodes' | 'tesseras'>): Po
   );
 }
 
-/**
- * Lists destinations that a node or Tessera pod must not reach: the API server, the cloud metadata service, and other
- * organizations' gateways and Tesseras.
- */
+/** Destinations that a node or Tessera pod must not reach. */
 export function forbidden(
   subject: NodeObservation | TesseraObservation,
   observed: Pick<Observations, 'nodes' | 'tesseras'>,
@@ -143,10 +135,7 @@ export function forbidden(
   ].slice(0, MAX_TARGETS);
 }
 
-/**
- * Lists one allowed destination of each kind, within the organization or among the consortium's Tesseras. Reaching them
- * proves that a policy is what blocks the forbidden connections.
- */
+/** One allowed destination of each kind. Reaching them proves that a policy blocks the forbidden connections. */
 export function permitted(
   subject: NodeObservation | TesseraObservation,
   observed: Pick<Observations, 'nodes' | 'tesseras'>,

@@ -14,7 +14,7 @@ export class Readings {
     this.#now = now;
   }
 
-  /** Reads and caches a value. Never rejects. */
+  /** Never rejects. */
   async read<T>(name: string, how: () => Promise<T>, keepSeconds: number = MAX_AGE.observation): Promise<Reading<T>> {
     let reading: Reading<T>;
     try {
@@ -29,7 +29,6 @@ export class Readings {
     return reading;
   }
 
-  /** Returns the cached value if it is younger than `seconds`, or else reads it again. */
   async readCached<T>(name: string, seconds: number, how: () => Promise<T>): Promise<Reading<T>> {
     const known = this.#kept.get(name);
     if (known !== undefined && 'value' in known.reading && this.#age(known.reading.at) < seconds) {
@@ -39,7 +38,6 @@ export class Readings {
     return this.read(name, how);
   }
 
-  /** Ends a round, and drops readings that were not used in the last ten. */
   endRound(): void {
     this.#round += 1;
     for (const [name, { used }] of this.#kept) if (this.#round - used > 10) this.#kept.delete(name);

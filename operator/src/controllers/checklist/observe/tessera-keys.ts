@@ -8,7 +8,6 @@ import type { Readings } from './readings.ts';
 /** Minimum interval between reads of uncached key Secrets: once per round, however often pods change. */
 const INTERVAL_SECONDS = 15;
 
-/** Reads the keys that a Tessera should serve from their Secrets. Ignores the keys recorded in the status. */
 export function observeTesseraKeys(
   deps: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,

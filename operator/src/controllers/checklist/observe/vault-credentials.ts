@@ -9,7 +9,7 @@ import { vaultCredentials, vaultKind } from '../../../domain/tessera/vaults.ts';
 import type { CredentialObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-/** Minimum interval between reads of the Secrets, in seconds: once per round, however often pods change. */
+/** Minimum interval between reads of the Secrets: once per round, however often pods change. */
 const INTERVAL_SECONDS = 15;
 
 /** A per-process HMAC key, so that a fingerprint cannot be used to guess a password. */

@@ -14,7 +14,7 @@ const PERSISTENTVOLUMES: ResourceType<PersistentVolume> = {
   namespaced: false,
 };
 
-/** Interval between reads, in seconds. A volume does not move. */
+/** A volume does not move, so it is read less often than every round. */
 const INTERVAL_SECONDS = 50;
 
 const REGION = 'topology.kubernetes.io/region';
@@ -22,7 +22,6 @@ const HOST = 'kubernetes.io/hostname';
 /** Each driver has its own zone key, such as `topology.gke.io/zone`. The values match the zones of Kubernetes nodes. */
 const ZONE = /\/zone$/;
 
-/** Observes the location of a pod's volumes. */
 export function observeVolumes(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   readings: Readings,
@@ -41,7 +40,6 @@ export function observeVolumes(
   );
 }
 
-/** Reads the regions, zones and hosts that a volume is bound to from its labels and node affinity. */
 export function volumeObservation(claim: string, volume: PersistentVolume | undefined): VolumeObservation {
   if (volume === undefined) return { claim, regions: [], kubeNodes: [] };
   const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];

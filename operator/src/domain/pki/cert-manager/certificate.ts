@@ -100,7 +100,6 @@ async function requestRenewal(
   return true;
 }
 
-/** Formats cert-manager's message for a Certificate that is not ready. */
 function notReadyMessage(certificate: Certificate): string {
   const ready = certificate.status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.message && ready.status !== 'True'

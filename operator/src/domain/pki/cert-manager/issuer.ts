@@ -37,13 +37,9 @@ export interface IssuerRef {
   readonly group: string;
 }
 
-/**
- * Annotation on ConfigMap `organization-ca`: the issuer of the namespace's certificates, as JSON. If absent, the
- * organization's own CA issues them.
- */
+/** On ConfigMap `organization-ca`: the namespace's issuer, as JSON. If absent, the organization's own CA issues. */
 export const ISSUER_ANNOTATION = `${GROUP}/issuer`;
 
-/** Reads the issuer from ConfigMap `organization-ca`. */
 export function issuerOf(configMap: ConfigMap): IssuerRef | undefined {
   const text = configMap.metadata.annotations?.[ISSUER_ANNOTATION];
   if (text === undefined) return undefined;
@@ -51,7 +47,6 @@ export function issuerOf(configMap: ConfigMap): IssuerRef | undefined {
   return { name, kind, group };
 }
 
-/** Renders the value of ISSUER_ANNOTATION. */
 export function renderIssuer({ name, kind, group }: IssuerRef): string {
   return JSON.stringify({ name, kind, group });
 }

@@ -15,7 +15,7 @@ export interface ManagedCertificate extends CertificateSubject {
 /** Fraction of the lifetime that remains at renewal. Renewal is at 60 %, as for the operator's own certificates. */
 const RENEW_BEFORE = 0.4;
 
-/** Builds a cert-manager.io/v1 Certificate. Its Secret gets the operator's labels, so that the cache contains it. */
+/** The Certificate's Secret gets the operator's labels, so that the cache contains it. */
 export function certificateManifest(certificate: ManagedCertificate): Certificate {
   const { namespace, name, labels, owner, issuer, hours } = certificate;
   return {
