@@ -1,6 +1,6 @@
 /**
- * The output of `npm run release`, installed on a cluster with tainted nodes, a private registry, another cluster domain, DNS that is not kube-dns,
- * and a policy that requires a label. GoQuorum is real. Tessera is the stand-in, and Postgres is Debian's build.
+ * Installs the output of `npm run release` on a cluster with tainted nodes, a private registry, another domain and DNS,
+ * and a required label. GoQuorum is real, Tessera is the stand-in, and Postgres is Debian's build.
  */
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';

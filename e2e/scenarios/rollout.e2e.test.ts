@@ -288,8 +288,8 @@ describe.skipIf(!runsSlowScenarios())(
         await cluster.kubectl(['uncordon', await kubeNode()]);
         await expect.poll(async () => (await progress())?.status, { timeout: 120_000, interval: 1_000 }).toBe('True');
         await ready();
-        // Before its deletion the pod may have restarted geth, which may have exited cleanly. Otherwise the head must be
-        // verified by now.
+        // Before its deletion the pod may have restarted geth, which may have exited cleanly. Otherwise the head must
+        // be verified by now.
         const killed = (await quorumNodes(cluster)).filter(({ metadata }) => /charlie|delta/.test(metadata.name));
         for (const { status } of killed) {
           expect(status?.lastStop?.graceful || status?.lastStop?.headVerified, JSON.stringify(status?.lastStop)).toBe(

@@ -1,6 +1,6 @@
 /**
- * The chart with openshift.enabled, and the operator under its own ServiceAccount. The API server enforces owner reference permissions
- * as OpenShift's does. It has no SCC admission, so the tests ask the authorizer the question that SCC admission asks.
+ * The API server enforces owner reference permissions as OpenShift's does. It has no SCC admission, so the tests query
+ * the authorizer as SCC admission would. The operator runs under its own ServiceAccount.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';

@@ -30,7 +30,7 @@ const possible = postgresBinaries() !== undefined && (await findProgram('gcc')) 
 
 const DAY_MS = 86_400_000;
 const day = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
-/** A backup from an hour ago and an attestation of the HSM. Built for each check, because readings expire after 60 s. */
+/** A recent backup and an HSM attestation. Built for each check, because readings expire after 60 s. */
 const redundant = () => ({
   organization: {
     backups: reading([

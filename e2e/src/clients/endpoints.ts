@@ -40,7 +40,7 @@ export interface Gateway {
 /** The caller runs them in reverse order. */
 export type Cleanups = (() => unknown)[];
 
-/** Real GoQuorum with the operator's genesis and flags, plus an unlocked account so that tools can also use it directly. */
+/** Uses the operator's genesis and flags, plus an unlocked account so that tools can also bypass the gateway. */
 export async function startGoQuorum(binary: string, tessera: LocalTessera, cleanups: Cleanups): Promise<NodeUrls> {
   const { address, privateKey } = Wallet.createRandom();
   const unlocked = { address, keystore: tessera.file('keystore'), passwordFile: tessera.file('password') };

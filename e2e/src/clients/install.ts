@@ -1,4 +1,4 @@
-/** Installs the pinned Ethereum tools of `fixtures/ethereum-tools` into the cache, outside the repository's lockfile. */
+/** Installs the pinned tools of `fixtures/ethereum-tools` into the cache, outside the repository's lockfile. */
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';

@@ -37,7 +37,7 @@ const serverObjects = (): object[] => [
   },
 ];
 
-/** Argo CD's application controller and repository server, with its released CRDs, RBAC and settings, and our health checks. */
+/** Runs Argo CD's application controller and repository server, with its released manifest and our health checks. */
 export async function startArgoCd(options: PipelineOptions): Promise<Pipeline> {
   const { cluster, repository } = options;
   const kubectl = (...args: string[]) => cluster.kubectl([...args, '-n', NAMESPACE], { timeoutMs: 300_000 });
@@ -70,7 +70,7 @@ export async function startArgoCd(options: PipelineOptions): Promise<Pipeline> {
   };
 }
 
-/** The controller serves metrics on all interfaces, so the processes run in the cluster's network namespace, where the default ports are free. */
+/** Runs in the cluster's network namespace, where default ports are free. The controller binds all interfaces. */
 async function startProcesses({ cluster, processes, log }: PipelineOptions): Promise<void> {
   const { argocd, helm } = await ensurePrograms(['argocd', 'helm'], log);
   const { 'redis-server': redis } = await ensureSystemPrograms(['redis-server'], log);

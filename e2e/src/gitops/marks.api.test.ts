@@ -77,7 +77,7 @@ async function syncFromGit(): Promise<void> {
   for (const manifest of inGit) await api.apply(manifest, { query: { fieldManager: 'argocd-controller' } });
 }
 
-/** The operator runs with its own ServiceAccount under all policies of the chart, so this file has its own API server. */
+/** Needs its own API server: the operator runs with its ServiceAccount under all policies of the chart. */
 describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
   beforeAll(async () => {
     const { kubectl } = await ensurePrograms(['kubectl'], () => {});

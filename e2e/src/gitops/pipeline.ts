@@ -27,7 +27,7 @@ export interface PipelineOptions {
 export interface Pipeline {
   /** The tool's name in `metadata.managedFields`. */
   readonly fieldManager: string;
-  /** Writes the folder `operator` with the values of the cluster's Helm release, so that a sync does not restart the operator. */
+  /** Writes folder `operator` with the installed Helm values, so that a sync does not restart the operator. */
   writeOperator(overrides?: object): Promise<void>;
   /** Applies the example, which points at the repository. */
   connect(): Promise<void>;

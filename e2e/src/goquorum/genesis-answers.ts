@@ -31,7 +31,7 @@ export interface Sealing {
 
 export type GenesisOutcome = Failure | Sealing;
 
-/** Errors after which a node keeps running but does not seal. A call to a validator contract before RPC is up is retried. */
+/** Errors after which a node runs but never seals. A call to a validator contract before RPC is up is retried. */
 const STUCK = /(BFT: invalid|Failed to prepare header|Block sealing failed)(?!.*eth_call does not exist).*\n/;
 
 export async function runGenesis(binary: string, genesis: string): Promise<GenesisOutcome> {
@@ -40,7 +40,7 @@ export async function runGenesis(binary: string, genesis: string): Promise<Genes
     if (!(await node.init(genesis))) return { outcome: 'init-fails' };
     await runUntilSettled(node)
       .catch(async () => {
-        // A single validator can lose its proposal in the switch from IBFT to QBFT, and then waits until it is restarted.
+        // A single validator can lose its proposal in the switch from IBFT to QBFT, and then needs a restart.
         await node.stop('SIGKILL');
         await runUntilSettled(node);
       })

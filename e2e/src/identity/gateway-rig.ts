@@ -1,6 +1,6 @@
 /**
- * A QuorumNode on a bare API server, with the operator's controllers and a real gateway process. The rig stands in for the kubelet:
- * it mounts the pod's volumes, and refreshes the issuers Secret only when the pod changes. anvil stands in for GoQuorum.
+ * A QuorumNode on a bare API server, with the operator and a real gateway. anvil stands in for GoQuorum, and the rig
+ * for the kubelet: it mounts the pod's volumes, and refreshes the issuers Secret only when the pod changes.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';

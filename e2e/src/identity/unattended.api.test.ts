@@ -1,4 +1,4 @@
-/** examples/unattended-backend against a gateway with SoftHSM. The tokens come from a real API server; the test writes the pod's files. */
+/** Runs examples/unattended-backend with tokens from a real API server. The test writes the pod's files. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -19,8 +19,8 @@ export interface Release {
 }
 
 /**
- * Builds the released operator, sidecar and Postgres images with the release's own scripts and lockfile. The checkout stays in the cache.
- * @throws Error when the clone does not contain the released commit
+ * Builds the released images with the release's own scripts and lockfile. The checkout stays in the cache. Throws if
+ * the clone lacks the released commit.
  */
 export async function buildRelease(repository: string): Promise<Release> {
   const checkout = join(cacheDirectory(), 'releases', COMMIT);

@@ -22,9 +22,9 @@ const to = `0x${'cc'.repeat(20)}`;
 const IDENTITY = `0x${'00'.repeat(19)}04`;
 /** Deploys a contract that returns its calldata. */
 const ECHO = '0x600a600c600039600a6000f3366000600037366000f3';
-/** Deploys a contract that stores the first word of its calldata and logs all of it. Without calldata it returns the word. */
+/** Deploys a contract that logs its calldata and stores the first word. Without calldata it returns the word. */
 const STORE = '0x61002280600c6000396000f33660105760005460005260206000f3005b600035600055366000600037366000a000';
-/** Deploys a contract that reverts for two bytes of calldata ("spend") until it has been called with one ("approve"). */
+/** Deploys a contract that reverts for two bytes of calldata ("spend") until called with one ("approve"). */
 const ALLOWANCE = '0x61001b80600c6000396000f336600114601357600054601957600080fd00005b60016000555b00';
 const [APPROVE, SPEND] = ['0x01', '0x0202'];
 const setMode = (mode: number) => new Interface(['function setMode(uint8)']).encodeFunctionData('setMode', [mode]);

@@ -68,7 +68,7 @@ for (const [name, program] of [
       return (await ask('eth_getTransactionByHash', hash)).result;
     }
 
-    /** Asserts the reason for each request that makes geth fetch `digest`: singly, in a batch, and through another gateway. */
+    /** Tries each request that makes geth fetch `digest`: singly, in a batch, and through another gateway. */
     async function expectRefusals(reason: string): Promise<void> {
       const reads = [
         rpc('eth_getQuorumPayload', [digest], 0),
