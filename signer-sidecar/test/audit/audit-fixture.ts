@@ -1,5 +1,3 @@
-/** Builds audit logs for verification tests, without a database. */
-
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import {
   byWriter,
@@ -47,7 +45,6 @@ export class TestLog {
     this.#add({ writer, sequence, hash }, canonicalJson({ entry, hash }));
   }
 
-  /** Appends an entry in format 1. */
   format1Entry(writer: string): void {
     const { sequence, hash: previous } = this.#heads.get(writer) ?? { sequence: 0, hash: GENESIS };
     const entry = JSON.stringify({ action: 'transaction', subject: 'alice' });

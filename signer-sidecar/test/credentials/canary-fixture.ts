@@ -1,15 +1,12 @@
-/** Searches bytes, files and processes for leaked secrets. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A place where a secret was found. */
 export interface Found {
   place: string;
   /** The encoding in which it was found. */
   form: string;
 }
 
-/** Returns the encodings in which a secret could appear. */
 function forms(secret: string): [string, Buffer][] {
   const bytes = Buffer.from(secret);
   // Base64 has three forms, by the secret's offset in the text. Their ends depend on the context and are trimmed.
@@ -42,7 +39,6 @@ export function searchBytes(place: string, content: Buffer, secrets: readonly st
   );
 }
 
-/** Searches all files below a directory, skipping those that are deleted meanwhile. */
 export function searchFiles(folder: string, secrets: readonly string[]): { found: Found[]; files: number } {
   const found: Found[] = [];
   let files = 0;

@@ -106,12 +106,10 @@ export class TestCredentialServices {
     return new TestCredentialServices(hsm, organization, logged);
   }
 
-  /** Returns the number of login attempts on the token. */
   logins(): number {
     return this.logged.filter((line) => line.includes('logging in to token')).length;
   }
 
-  /** Returns the number of key derivations from passwords. */
   derivations(): number {
     return this.logged.filter((line) => line.includes('deriving a key')).length;
   }

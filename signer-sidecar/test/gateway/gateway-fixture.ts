@@ -1,4 +1,3 @@
-/** Fixtures for a gateway on loopback: certificates, a token issuer and a real EVM. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,7 +49,6 @@ export class TestPki {
     return join(this.directory, name);
   }
 
-  /** Writes a new gateway certificate and key. */
   async renewServer(): Promise<void> {
     const { certificatePem, keyPem } = await this.issue(this.organization, nodeUri('node'));
     writeFileSync(this.file('tls.key'), keyPem);
@@ -86,7 +84,6 @@ export class TestPki {
 
 export type TokenMaker = (subject: string, scope: string, changes?: Record<string, unknown>) => Promise<string>;
 
-/** Creates an issuer with one ES256 key. */
 export async function makeIssuer(): Promise<{ config: GatewayConfigInput['issuers']; token: TokenMaker }> {
   const { publicKey, privateKey } = await generateKeyPair('ES256', { extractable: true });
   const key = { ...(await exportJWK(publicKey)), kid: 'one', alg: 'ES256' } as { kty: 'EC' };
@@ -163,7 +160,6 @@ export class TestChain {
   }
 }
 
-/** Builds a gateway configuration with ephemeral ports. */
 export function testConfig(pki: TestPki, changes: Partial<GatewayConfigInput>): GatewayConfig {
   const any = { host: '127.0.0.1', port: 0 };
   const input: GatewayConfigInput = {
@@ -204,7 +200,6 @@ export function tokenSigner(
   return testSigner({ name: 'default', address, keyId: id }, { hsm, ...changes });
 }
 
-/** Creates an unmodified ethers provider for the gateway, with a JWT and optionally a session. */
 export function provider(port: number, pki: TestPki, token: string, session?: string): JsonRpcProvider {
   const connection = new FetchRequest(`https://localhost:${port}/`);
   connection.setHeader('authorization', `Bearer ${token}`);
@@ -227,12 +222,11 @@ export interface Send {
   headers?: Record<string, string>;
   method?: string;
   path?: string;
-  /** Client certificate. */
   client?: { certificatePem: string; keyPem: string };
   agent?: Agent;
 }
 
-/** Sends one HTTPS request. A body that is not a string or Buffer is sent as JSON. */
+/** A body that is not a string or Buffer is sent as JSON. */
 export function post(port: number, pki: TestPki, body: unknown, send: Send = {}): Promise<Reply> {
   const { token, headers, method = 'POST', path = '/', client, agent } = send;
   const text = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
@@ -271,10 +265,8 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
 }
 
 /**
- * Bootstraps the organization with the account token's PIN and opens a session for its first administrator. Retries
- * while the gateway starts.
+ * Retries while the gateway starts, and returns the first administrator's session secret.
  * @param token JWT with the scope signer:admin
- * @returns the session's secret
  */
 export async function bootstrapAndOpenSession(port: number, pki: TestPki, token: string, pin: string): Promise<string> {
   const password = 'correct horse battery staple';
@@ -296,7 +288,6 @@ export async function bootstrapAndOpenSession(port: number, pki: TestPki, token:
 
 export const rpc = (method: string, params: unknown = [], id: unknown = 1) => ({ jsonrpc: '2.0', id, method, params });
 
-/** Polls until `check` is true. */
 export async function until(check: () => boolean | Promise<boolean>, timeoutMs = 50_000): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!(await check())) {

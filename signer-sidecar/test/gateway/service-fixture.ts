@@ -22,7 +22,6 @@ export class TestService {
     from.pipe(to);
   }
 
-  /** @returns the Service's port */
   async listen(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
     return (this.#server.address() as AddressInfo).port;

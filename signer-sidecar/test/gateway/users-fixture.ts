@@ -1,4 +1,3 @@
-/** Enrolls users at a gateway through the REST API: bootstrap with the PIN, invitations and sessions. */
 import {
   bootstrapAndOpenSession,
   ISSUER,
@@ -11,7 +10,6 @@ import {
 
 const PASSWORD = 'correct horse battery staple';
 
-/** A user's credentials. */
 export interface TestUser {
   subject: string;
   token: string;

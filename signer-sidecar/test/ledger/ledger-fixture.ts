@@ -1,4 +1,3 @@
-/** A manually mined chain, and an observer whose output tests can inspect. */
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { type ChainClient, Upstream } from '../../src/adapters/geth/upstream.ts';
@@ -28,7 +27,6 @@ export class ManualChain {
     return chain;
   }
 
-  /** Returns a deterministic address for `index`. */
   static account(index: number): string {
     return `0x${(index + 0xa000).toString(16).padStart(40, '0')}`;
   }

@@ -21,7 +21,6 @@ export interface SealedTransaction {
   readonly v: string;
 }
 
-/** The inputs of a block. */
 export interface Sealable {
   readonly number: number;
   readonly parentHash: string;
@@ -31,7 +30,6 @@ export interface Sealable {
   readonly validators: readonly string[];
   readonly vote?: { readonly recipient: string; readonly authorize: boolean } | undefined;
   readonly round: number;
-  /** Keys of the committing validators. */
   readonly committers: readonly SigningKey[];
   readonly transactions: readonly SealedTransaction[];
 }
@@ -83,9 +81,7 @@ export function sealBlock(of: Sealable): SealedBlock {
   };
 }
 
-/**
- * Decodes a signed legacy transaction as GoQuorum reports it. A v of 37 or 38 marks it private and is not a chain ID.
- */
+/** Decodes a signed legacy transaction as GoQuorum does. A v of 37 or 38 marks it private and is not a chain ID. */
 export function readTransaction(raw: string): SealedTransaction {
   const { to, nonce, data, signature, hash, from } = Transaction.from(raw);
   const v = signature!.networkV ?? BigInt(signature!.v);
@@ -98,7 +94,7 @@ export function readTransaction(raw: string): SealedTransaction {
   return { ...shown, from: `0x${keccak256(`0x${key.slice(4)}`).slice(-40)}` };
 }
 
-/** Builds a receipt. A transaction without `to` creates a contract, unless its code is `REVERT`. */
+/** A transaction without `to` creates a contract, unless its code is `REVERT`. */
 export function receiptOf(transaction: SealedTransaction, block: SealedBlock): object {
   const { hash, from, to, nonce, input } = transaction;
   const failed = to === null && input === REVERT;
@@ -115,7 +111,6 @@ export function receiptOf(transaction: SealedTransaction, block: SealedBlock): o
   };
 }
 
-/** Generates a node key. */
 export function sealingKey(): { signing: SigningKey; address: string; publicKey: string } {
   const signing = new SigningKey(keccak256(getBytes(crypto.getRandomValues(new Uint8Array(32)))));
   const publicKey = signing.publicKey.slice(4);

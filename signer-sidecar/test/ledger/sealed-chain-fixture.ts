@@ -30,7 +30,6 @@ export interface SealedNode {
 export interface SealedChainOptions {
   readonly validators: number;
   readonly members?: number;
-  /** Block period. */
   readonly periodMs: number;
   /** Timeout of the first round. It doubles with each further round. */
   readonly requestTimeoutMs: number;
@@ -79,7 +78,6 @@ export class SealedChain {
     return chain;
   }
 
-  /** Starts a stopped node. */
   async run(node: SealedNode): Promise<void> {
     const server = createServer(async (request, response) => {
       if (request.url?.startsWith('/debug/metrics')) return void response.end(this.#metrics(node));

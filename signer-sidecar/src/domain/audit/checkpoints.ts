@@ -24,7 +24,6 @@ const LOCK = 7_202_612;
 const LANE = 'checkpoints';
 
 export interface CheckpointOptions {
-  /** Number of new entries that makes a checkpoint due. */
   everyEntries: number;
   /** Number of entries that makes the first checkpoint due. Defaults to 1. */
   firstEntries?: number;

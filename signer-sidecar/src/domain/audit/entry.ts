@@ -91,7 +91,6 @@ const kindOf: Record<string, Intent['kind']> = {
   personal_sign: 'message',
 };
 
-/** Builds the entry for a signing request whose account is unknown or no longer signs. */
 export function wrongAccountEntry(
   who: AuditActor,
   rules: readonly string[],

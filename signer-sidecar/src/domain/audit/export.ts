@@ -11,7 +11,6 @@ import type { Queries } from '../../adapters/store/store.ts';
 export interface ExportOptions {
   /** Number of the last checkpoint that the reader already has. 0 exports from the beginning. */
   after?: number;
-  /** Maximum number of checkpoints. */
   limit?: number;
   /** Whether to append the entries after the last checkpoint. Such a file cannot be concatenated with the next. */
   tail?: boolean;

@@ -17,7 +17,6 @@ import type { Queries } from '../../adapters/store/store.ts';
 
 /** Result for the range of a chain that one statement checks. */
 interface StoredPart {
-  /** Expected number of rows. */
   rows: number;
   /** Number of entries or checkpoints that were changed, removed or moved. */
   faults: number;

@@ -6,7 +6,6 @@ export type UserState = 'invited' | 'active' | 'disabled';
 export interface UserRecord {
   readonly user: UserRef;
   readonly state: UserState;
-  /** Whether the user has set a password. */
   readonly enrolled: boolean;
   readonly createdAt: Date;
   readonly changedAt: Date;

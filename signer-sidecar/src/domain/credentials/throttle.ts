@@ -3,8 +3,8 @@ import type { Queries } from '../../adapters/store/store.ts';
 
 export interface ThrottleOptions {
   /**
-   * Consecutive failures allowed before a delay applies. An attempt counts until its password proves right, so the
-   * address limit must exceed the number of concurrent logins from one address.
+   * Consecutive failures allowed before a delay. An attempt counts until its password proves right, so the address
+   * limit must exceed the number of concurrent logins from one address.
    */
   readonly free: { readonly user: number; readonly address: number };
   /** First delay. Doubles with every further failure. */

@@ -16,7 +16,6 @@ export class WrongPasswordCache {
   readonly #wrong = new Map<string, number>();
   readonly #checking = new Map<string, Promise<unknown>>();
 
-  /** @param now clock in milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }

@@ -6,7 +6,6 @@ export interface Head {
 
 export interface NodeView {
   name: string;
-  /** Whether the node runs in this pod. */
   own: boolean;
   /** Whether the node responded when last contacted. */
   up: boolean;

@@ -1,4 +1,4 @@
-/** Routes requests to parties: the nodes that hold a private state. Nodes that share a Tessera hold the same state. */
+/** Parties are the nodes that hold a private state. Nodes that share a Tessera hold the same state. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { privateStateUnavailable, RpcError } from '../../base/errors.ts';

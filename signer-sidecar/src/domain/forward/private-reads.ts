@@ -1,5 +1,3 @@
-/** Classifies JSON-RPC reads by whether GoQuorum answers them from its private state. */
-
 export interface Call {
   method: string;
   params?: unknown;

@@ -42,9 +42,7 @@ const OLD_ROWS_AT_ONCE = { postgres: 1_000, embedded: 250 };
 const HISTORY_PAUSE_MS = 100;
 /** Interval of the check for updated or deleted audit rows. After a hit, one pass uses half a core. */
 const MODIFICATION_CHECK_MS = 5_000;
-/** Number of old checkpoint signatures verified per history pass. */
 const OLD_SIGNATURES = 20;
-/** Maximum number of faults logged per history pass. */
 const FAULTS_LOGGED = 5;
 
 export interface AuditCheckParts {

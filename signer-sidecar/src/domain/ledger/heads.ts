@@ -1,4 +1,4 @@
-/** Signals new heads from a subscription, with a timeout as fallback. It is only a wake-up: the heads are not used. */
+/** Wakes the observer on a new head, with a timeout as fallback. The heads themselves are not used. */
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
 

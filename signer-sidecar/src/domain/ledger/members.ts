@@ -1,4 +1,3 @@
-/** Watches the member directory file that the operator delivers. */
 import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { z } from 'zod';

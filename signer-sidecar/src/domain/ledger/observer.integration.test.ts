@@ -25,7 +25,6 @@ const count = async (table: string, where = 'true') => {
   const [row] = await store.query<{ n: number }>(`SELECT count(*)::integer AS n FROM ${table} WHERE ${where}`);
   return row!.n;
 };
-/** Asserts that every block and transaction of the chain is stored exactly once. */
 const complete = async () => {
   const head = await chain.head();
   expect(await count('ledger_blocks')).toBe(head + 1);

@@ -1,5 +1,3 @@
-/** Watches one node's peers. Writes events to the log and the database, and exports which members are connected. */
-
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import { Gauge, type Registry } from 'prom-client';

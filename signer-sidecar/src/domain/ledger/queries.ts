@@ -1,4 +1,4 @@
-/** Queries for the six ledger reports that the security framework requires. */
+/** The security framework requires these six ledger reports. */
 
 import type { LedgerQueryName, LedgerQueryResult } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import type { Queries } from '../../adapters/store/store.ts';

@@ -7,7 +7,6 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { policyRefused } from '../../base/errors.ts';
 import type { Budget, Permit } from './check.ts';
 
-/** Number of days that totals are kept for inspection. */
 const KEPT_DAYS = 35;
 const FORGET_MS = 3_600_000;
 let forgotAt = Number.NEGATIVE_INFINITY;

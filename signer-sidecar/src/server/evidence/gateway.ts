@@ -12,7 +12,6 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
 
-/** This pod's gateway, which is probed through its listener like any client would. */
 export interface GatewayTarget {
   readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
   /** Returns the current issuers, if they can differ from those in the configuration. */
@@ -43,7 +42,6 @@ const UNLISTED = 'https://checklist.invalid';
 const CALLER = '127.0.0.1';
 const OTHERS = '127.0.3.1';
 
-/** Sends requests that the gateway must refuse, and records its responses. */
 export async function probeGateway({ config, issuers, port, tls, chain }: GatewayTarget): Promise<GatewayEvidence> {
   const call = caller(port(), tls);
   const [origin] = config.cors.origins;

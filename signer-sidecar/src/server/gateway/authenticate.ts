@@ -40,14 +40,13 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
 
 type Allowance = [limiter: RateLimiter, key: string];
 
-/** The credentials in a request. With neither, the connection's certificate is used. */
+/** With neither, the connection's certificate is used. */
 interface PresentedCredentials {
   token: string | undefined;
   ticket: string | undefined;
 }
 
 export class Authenticator {
-  /** Addresses that send only refused requests. */
   readonly bans = new Bans();
   readonly #tokens: TokenVerifier;
   readonly #tickets: Tickets | undefined;

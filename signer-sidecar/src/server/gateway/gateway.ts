@@ -135,7 +135,6 @@ export class Gateway {
     );
   }
 
-  /** @returns the bound port */
   async listen(): Promise<number> {
     const { host, port } = this.#parts.config.listen.door;
     await new Promise<void>((resolve, reject) => {

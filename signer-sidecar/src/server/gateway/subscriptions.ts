@@ -1,4 +1,4 @@
-/** A client's subscriptions, each client with its own WebSockets to the nodes. */
+/** Each client has its own WebSockets to the nodes for its subscriptions. */
 import { WebSocket } from 'ws';
 import { invalidParams, tooManySubscriptions, upstreamUnavailable } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
@@ -12,7 +12,6 @@ export const SUBSCRIPTION_LIMITS = { perWebSocket: 256, perGateway: 4_096 } as c
 /** Prefix of GoQuorum's subscription events. Matching it avoids parsing them. */
 const EVENT_START = Buffer.from('{"jsonrpc":"2.0","method":"eth_subscription",');
 
-/** Receives a node's messages. */
 interface Receiver {
   notify(event: Buffer): void;
   lost(): void;
@@ -37,9 +36,7 @@ export function terminateIfSilent(socket: WebSocket, pingMs: number): void {
   socket.on('close', () => clearInterval(timer));
 }
 
-/**
- * One client's subscriptions and filters. Those that need private state go to a party, the rest to the preferred node.
- */
+/** One client's subscriptions and filters. Those on private state go to a party, the rest to the preferred node. */
 export class ClientSubscriptions {
   readonly #atFirst: Subscriptions;
   readonly #atParty: Subscriptions;

@@ -1,10 +1,8 @@
-/** Parses a request's path, query and headers. */
 import type { IncomingMessage } from 'node:http';
 import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { invalidRequest, wrongHttp } from '../../base/errors.ts';
 import type { Dialect } from './dialect.ts';
 
-/** Returns the path without the query string. */
 export function path(request: IncomingMessage): string {
   return (request.url ?? '').split('?')[0] ?? '';
 }
@@ -13,25 +11,23 @@ export function query(request: IncomingMessage): URLSearchParams {
   return new URLSearchParams((request.url ?? '').split('?')[1] ?? '');
 }
 
-/** Whether a request is for the REST API. All others are JSON-RPC. */
 export function isRest(request: IncomingMessage): boolean {
   return path(request).startsWith('/v1/');
 }
 
-/** Returns the JSON-RPC dialect of the request's path, or undefined if it is not a JSON-RPC path. */
 export function dialectOf(request: IncomingMessage): Dialect | undefined {
   const requestPath = path(request);
   if (requestPath === '/') return 'gateway';
   return requestPath === GETH_PATH || requestPath === `${GETH_PATH}/` ? 'geth' : undefined;
 }
 
-/** Checks the path and method of a JSON-RPC request. @throws RpcError 404, 405 */
+/** @throws RpcError 404, 405 */
 export function checkTarget(request: IncomingMessage): void {
   if (dialectOf(request) === undefined) throw wrongHttp(404);
   if (request.method !== 'POST') throw wrongHttp(405);
 }
 
-/** Returns the `Idempotency-Key` header. @throws RpcError if it is malformed */
+/** @throws RpcError if the header is malformed */
 export function idempotencyKey(request: IncomingMessage): string | undefined {
   const key = request.headers['idempotency-key'];
   if (key === undefined) return undefined;

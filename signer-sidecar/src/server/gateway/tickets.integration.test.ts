@@ -1,4 +1,3 @@
-/** Tests WebSocket tickets at two gateways of one signer: use by unmodified viem, revocation and restrictions. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
@@ -85,14 +84,12 @@ async function ticketFor(bearer: string, query = '', headers: Record<string, str
   return { url: body.url as string, expiresAt: Date.parse(body.expiresAt) };
 }
 
-/** The JWT, session ID and user ID that a ticket was issued for. */
 interface TicketOrigin {
   bearer: string;
   session: string;
   user: string;
 }
 
-/** Returns the URL with another port. */
 function at(url: string, other: number): string {
   const moved = new URL(url);
   moved.port = String(other);
@@ -110,7 +107,6 @@ async function call(socket: WebSocket, method: string, params: unknown[] = []) {
   return JSON.parse(String((await once(socket, 'message'))[0]));
 }
 
-/** Returns the response that refuses a WebSocket handshake. */
 async function refusal(url: string): Promise<{ status: number; text: string }> {
   const socket = new WebSocket(url);
   socket.on('error', () => undefined);
@@ -120,7 +116,6 @@ async function refusal(url: string): Promise<{ status: number; text: string }> {
   return { status: response.statusCode!, text: Buffer.concat(chunks).toString() };
 }
 
-/** TCP proxy to a gateway that can cut its connections. */
 class TcpProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -138,7 +133,6 @@ class TcpProxy {
     });
   }
 
-  /** @returns the proxy's port */
   async listen(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
     return (this.#server.address() as AddressInfo).port;
@@ -156,25 +150,28 @@ class TcpProxy {
 }
 
 describe('unmodified viem', () => {
-  test.each([0, 1])('receives new heads through gateway %i, and again after its connection is cut', async (gateway) => {
-    const { url } = await ticketFor(await token('alice', READS));
-    const line = new TcpProxy(port(gateway));
-    const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
-    const client = createPublicClient({ transport });
-    const heads: bigint[] = [];
-    const unwatch = client.watchBlocks({ onBlock: ({ number }) => heads.push(number!), onError: () => undefined });
-    await until(() => heads.length >= 2);
-    expect(await client.getBlockNumber()).toBeGreaterThanOrEqual(heads[0]!);
-    line.cut();
-    const before = heads.length;
-    await until(() => heads.length >= before + 2);
-    expect(line.accepted).toBe(2);
-    unwatch();
-    (await client.transport.getRpcClient()).close();
-    line.close();
-  });
+  test.each([0, 1])(
+    'viem receives new heads through gateway %i, and again after its connection is cut',
+    async (gateway) => {
+      const { url } = await ticketFor(await token('alice', READS));
+      const line = new TcpProxy(port(gateway));
+      const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
+      const client = createPublicClient({ transport });
+      const heads: bigint[] = [];
+      const unwatch = client.watchBlocks({ onBlock: ({ number }) => heads.push(number!), onError: () => undefined });
+      await until(() => heads.length >= 2);
+      expect(await client.getBlockNumber()).toBeGreaterThanOrEqual(heads[0]!);
+      line.cut();
+      const before = heads.length;
+      await until(() => heads.length >= before + 2);
+      expect(line.accepted).toBe(2);
+      unwatch();
+      (await client.transport.getRpcClient()).close();
+      line.close();
+    },
+  );
 
-  test("is disconnected when the ticket's JWT expires, and cannot reconnect", async () => {
+  test("disconnects viem when the ticket's JWT expires, and refuses its reconnect", async () => {
     const exp = Math.floor(Date.now() / 1000) + 10;
     const { url, expiresAt } = await ticketFor(await token('alice', READS, { exp }), '?seconds=3600');
     expect(expiresAt).toBe(exp * 1000);
@@ -246,7 +243,7 @@ describe('ticket restrictions', () => {
     ['eth_sendRawTransaction', ['0x00']],
     ['eth_sendRawPrivateTransaction', ['0x00', { privateFor: [] }]],
     ['door_storePayload', ['0x00']],
-  ])("refuses %s, whatever the user's scopes", async (method, params) => {
+  ])("refuses %s with a ticket, whatever the user's scopes", async (method, params) => {
     const everything = `${READS} rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4`;
     const { url } = await ticketFor(await token('alice', everything));
     const socket = await open(url, ['quorum-rpc', `session.${randomUUID()}`]);
@@ -363,7 +360,7 @@ describe.each([
 ])('a token with %s and the scope rpc://eth', (subject, group) => {
   const large = () => token(subject, 'rpc://eth', { groups: Array.from({ length: 200 }, group) });
 
-  test('signs over HTTP', async () => {
+  test('signs over HTTP with a large token', async () => {
     const send = rpc('eth_sendTransaction', [{ from: hsm.account.address, to: hsm.account.address }]);
     expect((await post(port(), pki, send, { token: await large() })).body).toMatchObject({
       result: expect.any(String),

@@ -15,7 +15,6 @@ import { findSession } from '../../domain/credentials/session-rows.ts';
 
 /** Maximum unexpired tickets per user. */
 const MAX_TICKETS = 100;
-/** Maximum delay until a revoked ticket's WebSockets are closed. */
 const CHECK_MS = 2_000;
 
 interface TicketColumns {
@@ -25,7 +24,6 @@ interface TicketColumns {
   expires_ms: string | number;
 }
 
-/** A WebSocket that was opened with a ticket. */
 interface Opened {
   ticket: string;
   end(): void;
@@ -52,7 +50,6 @@ export class Tickets {
     this.#organization = organization;
   }
 
-  /** Polls for revocations until `stop`. */
   start(): void {
     this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
   }
@@ -62,9 +59,7 @@ export class Tickets {
   }
 
   /**
-   * Issues a ticket to the caller. It expires no later than the JWT, or the session if the request has one.
-   * @param seconds requested lifetime
-   * @returns the ticket and its expiry, as Unix time in milliseconds
+   * The ticket expires no later than the JWT, or the session if the request has one. `expiresAt` is Unix milliseconds.
    * @throws RpcError session_invalid, user_disabled, too_many_tickets and others
    */
   async issue({ identity, access }: Caller, seconds: number): Promise<{ ticket: string; expiresAt: number }> {
@@ -106,7 +101,7 @@ export class Tickets {
   }
 
   /**
-   * Returns a ticket's identity. The lookup is by hash, so its timing reveals nothing about stored tickets.
+   * The lookup is by hash, so its timing reveals nothing about stored tickets.
    * @throws RpcError invalid_ticket, which never contains the ticket
    */
   async identify(ticket: string): Promise<Identity> {
@@ -134,17 +129,14 @@ export class Tickets {
     );
   }
 
-  /**
-   * Calls `end` when the ticket is revoked.
-   * @returns a function to call when the WebSocket closes
-   */
+  /** Calls `end` when the ticket is revoked. Call the returned function when the WebSocket closes. */
   follow(ticket: string, end: () => void): () => void {
     const opened = { ticket, end };
     this.#opened.add(opened);
     return () => this.#opened.delete(opened);
   }
 
-  /** Closes the WebSockets of revoked tickets. @throws RpcError if the database is down; they then stay until expiry */
+  /** Closes the WebSockets of revoked tickets. Throws while the database is down; they then stay until expiry. */
   async check(): Promise<void> {
     const opened = [...this.#opened];
     if (opened.length === 0) return;

@@ -21,9 +21,7 @@ const ALGORITHMS = 'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA 
 const CLOCK_TOLERANCE_SECONDS = 5;
 /** Room for 200 group IDs (11 KiB), and for 200 group names of 100 characters. */
 export const MAX_TOKEN_LENGTH = 32 * 1024;
-/**
- * A token without `kid` matches several keys during a rotation. Capped, because any client can trigger the attempts.
- */
+/** A token without `kid` matches several keys in a rotation. Capped, because any client can trigger the attempts. */
 const MAX_KEYS_TRIED = 4;
 /** A cached identity holds its token's roles, so the cache is bounded by the length of the tokens too. */
 const MAX_CACHED_LENGTH = 8 * 1024 * 1024;
@@ -42,7 +40,6 @@ interface Claim {
   isKnown: boolean;
 }
 
-/** One key of an issuer, with the issuer's current rules. */
 interface TrustedKey {
   issuer: TokenIssuer;
   kid: string | undefined;
@@ -71,8 +68,7 @@ export class TokenVerifier {
   }
 
   /**
-   * Replaces the trusted issuers. An identity is withdrawn if the key that verified it is gone or its issuer's rules
-   * have changed; all others stay cached.
+   * Withdraws an identity if the key that verified it is gone or its issuer's rules have changed. Others stay cached.
    */
   replaceIssuers(issuers: readonly TokenIssuer[]): void {
     const keys = new Map<string, TrustedKey>();
@@ -140,7 +136,6 @@ export class TokenVerifier {
     return identity;
   }
 
-  /** Returns the keys that match the token's issuer, audience and `kid`. */
   #candidates(token: string): TrustedKey[] {
     const parts = decoded(token);
     if (parts === undefined) throw badToken('it is not a JWT', 'Send a signed JWT (three parts joined by dots).');
@@ -238,7 +233,6 @@ function refusal(error: unknown): RpcError {
   return badToken('it cannot be verified', another);
 }
 
-/** Extracts the token from a Bearer Authorization header, or returns undefined. */
 export function bearer(authorization: string | undefined): string | undefined {
   const match = authorization === undefined ? null : /^Bearer +([^\s]+) *$/i.exec(authorization);
   return match?.[1];

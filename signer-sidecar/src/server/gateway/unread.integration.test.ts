@@ -30,8 +30,7 @@ afterEach(() => {
 });
 
 /**
- * Requests a response and leaves its body unread.
- * @returns a function that reads the body, pausing after every 3 MiB, and returns the bytes received
+ * Leaves the response's body unread. The returned function reads it, pausing after every 3 MiB, and counts the bytes.
  */
 async function startResponse(user: string): Promise<(pauseMs?: number) => Promise<number>> {
   const request = get({ port: (server.address() as AddressInfo).port, path: `/${user}`, agent: false });

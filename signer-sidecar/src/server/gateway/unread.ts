@@ -12,7 +12,6 @@ const PART_BYTES = 65_536;
 /** A client that reads nothing for this long is disconnected. */
 export const IDLE_MS = 60_000;
 
-/** The recipient of a response. */
 export interface Reader {
   /** `identityKey`; undefined for another gateway. */
   user: string | undefined;

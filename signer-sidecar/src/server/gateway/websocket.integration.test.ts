@@ -1,4 +1,3 @@
-/** Tests that every call on a client's WebSocket settles when the node's WebSocket closes or hangs. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';

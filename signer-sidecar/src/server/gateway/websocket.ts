@@ -22,13 +22,12 @@ const NO_MEMORY = [1013, 'the gateway has no memory for this message now: connec
 
 export interface SessionParts {
   client: WebSocket;
-  /** The client's connection. */
   socket: Duplex;
   identity: Identity;
   reader: Reader;
   /** Shared by all of the gateway's clients. */
   shared: { bodies: MemoryPool; answers: MemoryPool; subscriptions: InFlight };
-  /** Opens a WebSocket to a node. @throws Error if there is no node */
+  /** Connects to a node. Throws if there is none. */
   openUpstream(): WebSocket;
   log: Logger;
   /** @param closing whether the WebSocket is about to close, in which case the call must be refused */
@@ -112,9 +111,7 @@ export class WebSocketSession {
     if (outcome === 'memory') this.#overflow(...NO_MEMORY);
   }
 
-  /**
-   * Closes the WebSocket so that the client does not miss an event unnoticed. Pending responses are delivered first.
-   */
+  /** Closes the WebSocket, after the pending responses, so that the client does not miss an event unnoticed. */
   #overflow(code: number, reason: string): void {
     this.#full = true;
     this.closeWhenAnswered(code, reason);

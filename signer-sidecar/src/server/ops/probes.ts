@@ -5,7 +5,6 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 
 const CACHE_MS = 1_000;
 
-/** Wraps a check so that it runs at most once a second. */
 function cached(check: () => Promise<boolean>): () => Promise<boolean> {
   let last: { at: number; answer: Promise<boolean> } | undefined;
   return () => {
@@ -15,7 +14,6 @@ function cached(check: () => Promise<boolean>): () => Promise<boolean> {
   };
 }
 
-/** Returns a check of whether geth responds to a call. */
 export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
   return cached(() =>
     chain.call('eth_blockNumber', []).then(
@@ -25,7 +23,7 @@ export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
   );
 }
 
-/** Returns a check of whether geth's HTTP port is open. A halted chain or a busy node still passes. */
+/** Checks only that geth's HTTP port is open. A halted chain or a busy node still passes. */
 export function nodeListens(url: string): () => Promise<boolean> {
   const { hostname, port } = new URL(url);
   return cached(
@@ -81,7 +79,6 @@ export class ProbeServer {
     });
   }
 
-  /** @returns the bound port */
   async listen(at: { host?: string | undefined; port: number }): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);

@@ -1,9 +1,6 @@
-/** Reads the database's replication status from Postgres. */
-
 import type { ReplicationObservation } from '@quorum-operator/common/contracts/status.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** Minimum interval between queries. */
 const EVERY_MS = 15_000;
 /** Maximum age of a reported observation. */
 const FRESH_MS = 60_000;
@@ -24,7 +21,7 @@ export async function observeReplication(queries: Queries): Promise<ReplicationO
   return { time: new Date().toISOString(), connected, following, ...lagBytes };
 }
 
-/** Caches the replication status. `latest` refreshes it in the background, at most every 15 s, and never waits. */
+/** `latest` refreshes the replication status in the background and never waits. */
 export class ReplicationWatch {
   readonly #queries: Queries;
   readonly #everyMs: number;

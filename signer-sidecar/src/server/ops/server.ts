@@ -31,7 +31,6 @@ const consensusRequest = z.strictObject({
   params: z.array(z.unknown()).max(8).default([]),
 });
 
-/** Schema of the query string of /audit. */
 const auditQuery = z.strictObject({
   after: z.coerce.number().int().min(0).default(0),
   limit: z.coerce.number().int().min(1).max(1_000).default(100),
@@ -71,7 +70,6 @@ interface Reply {
   body: string;
 }
 
-/** A streamed response. */
 interface Streamed {
   stream: (write: (text: string) => Promise<void>) => Promise<unknown>;
   type: 'application/x-ndjson';
@@ -99,7 +97,6 @@ export class OpsServer {
     this.#server.on('request', (request, response) => void this.#serve(request, response));
   }
 
-  /** @returns the bound port */
   async listen(): Promise<number> {
     const { host, port } = this.#parts.config.listen.ops;
     await new Promise<void>((resolve, reject) => {
@@ -210,7 +207,6 @@ export class OpsServer {
     return found;
   }
 
-  /** Returns the gateway's metrics, followed by geth's unchanged. */
   async #metrics(): Promise<string> {
     const own = await this.#parts.registry.metrics();
     if (this.#gethMetrics === undefined) return own;
@@ -285,7 +281,6 @@ export class OpsServer {
   }
 }
 
-/** Returns undefined for invalid JSON. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -309,7 +304,6 @@ function json(value: unknown, status = 200): Reply {
   return { status, type: 'application/json', body: JSON.stringify(value) };
 }
 
-/** Returns the client for geth's metrics, or undefined if the gateway has no node. */
 function gethMetrics({ upstream }: GatewayConfig): { pool: Pool; path: string } | undefined {
   if (upstream === null) return undefined;
   const { origin, pathname } = new URL(upstream.metrics);

@@ -23,7 +23,6 @@ export interface Observed {
   readonly separation?: SeparationObservation | undefined;
 }
 
-/** Adds the HSM's and the database's observations to the signer's status. */
 export function withObserved(status: SignerStatus, { hsm, database, replication, separation }: Observed): SignerStatus {
   const replicationStatus = replication?.latest();
   const accounts = status.accounts.map((account) => {

@@ -48,18 +48,17 @@ export function localTessera(base: string, tls: OwnTls): SendRequest {
   };
 }
 
-/** Client for the local Tessera's Unix socket. @param socketPath at most 107 bytes */
+/** @param socketPath at most 107 bytes */
 export function tesseraBySocket(socketPath: string): SendRequest {
   return (path, tesseraRequest) =>
     readResponse(plainRequest({ socketPath, path, ...optionsOf(tesseraRequest) }), tesseraRequest);
 }
 
-/** Client for a peer Tessera. @param trustedCas returns the CAs that may issue its certificate, as PEM */
+/** @param trustedCas returns the CAs that may issue the peer's certificate, as PEM */
 export function peerTessera(base: string, tls: OwnTls, trustedCas: () => readonly string[]): SendRequest {
   return (path, tesseraRequest) => send(new URL(path, base), tls, { ca: [...trustedCas()] }, tesseraRequest);
 }
 
-/** Returns the first DNS name of a certificate. */
 function firstDnsName(certificate: string | Buffer): string | undefined {
   return /DNS:([^,"]+)/.exec(new X509Certificate(certificate).subjectAltName ?? '')?.[1];
 }
@@ -87,10 +86,7 @@ async function send(
   return readResponse(request(url, { ...optionsOf(tesseraRequest), cert, key, ...trust }), tesseraRequest);
 }
 
-/**
- * Sets a deadline for a whole request. A socket timeout covers only inactivity, so a peer, possibly of another
- * organization, could otherwise trickle its response forever.
- */
+/** A socket timeout covers only inactivity, so a peer of another organization could trickle its response forever. */
 export function setDeadline(silenceMs: number, call: ClientRequest, reject: (reason: Error) => void): void {
   const timer = setTimeout(() => {
     reject(new Error('the response did not finish in time'));

@@ -8,7 +8,7 @@ const log = pino({ level: 'silent' });
 const own = { url: 'https://alpha:9000/', peers: [], keys: [{ key: 'YQ==', url: 'https://alpha:9000/' }] };
 const bravo = { key: 'Yg==', url: 'https://bravo:9000/' };
 
-/** Stand-in for bravo. Its response includes charlie's key, which must not be registered on bravo's word. */
+/** Stand-in for bravo. It also lists charlie's key, which must be registered only from charlie's own response. */
 const send: SendRequest = async (path) => ({
   status: 200,
   text:

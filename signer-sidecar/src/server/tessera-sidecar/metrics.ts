@@ -50,7 +50,6 @@ export function tesseraMetrics(text: string, labels: MetricLabels): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Renders `quorum_tessera_up`, which is available even while Tessera is down. */
 export function upMetric(up: boolean, labels: MetricLabels): string {
   const lines = gauge(
     'quorum_tessera_up',
@@ -61,7 +60,6 @@ export function upMetric(up: boolean, labels: MetricLabels): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Renders the readiness metric, and the database metric if its state is known. */
 export function stateMetrics(
   { ready, database }: { ready: boolean; database: DatabaseState['state'] },
   labels: MetricLabels,
@@ -84,7 +82,6 @@ function snakeCase(name: string): string {
   return name.replace(/([a-z0-9])([A-Z])/g, '$1_$2').toLowerCase();
 }
 
-/** Formats labels as `{name="value",…}`, with escaping. */
 export function labelText(labels: object): string {
   const escaped = (value: string) => value.replace(/[\\"\n]/g, (found) => (found === '\n' ? '\\n' : `\\${found}`));
   return `{${Object.entries(labels)

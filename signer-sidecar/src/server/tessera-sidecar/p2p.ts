@@ -21,12 +21,10 @@ export class P2p {
     this.#send = send;
   }
 
-  /** Returns the local Tessera's party info, or undefined if it does not respond. */
   async partyInfo(): Promise<PartyInfo | undefined> {
     return readPartyInfo(this.#send).catch(() => undefined);
   }
 
-  /** Returns the URLs of the peers that the local Tessera knows, or undefined if it does not respond. */
   async knownParties(): Promise<string[] | undefined> {
     const known = await this.partyInfo();
     if (known === undefined) return undefined;

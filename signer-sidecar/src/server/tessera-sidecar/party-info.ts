@@ -9,7 +9,7 @@ export interface PartyInfo {
   readonly keys: readonly { readonly key: string; readonly url: string }[];
 }
 
-/** Fetches `GET /partyinfo`. @throws Error if the response is not Tessera's */
+/** @throws Error if the response is not Tessera's */
 export async function readPartyInfo(send: SendRequest): Promise<PartyInfo> {
   const { status, text } = await send('/partyinfo');
   if (status !== 200) throw new Error(`Tessera returned HTTP ${status}`);

@@ -12,7 +12,6 @@ import { labelText } from './metrics.ts';
 const TIMEOUT_MS = 3_000;
 /** Maximum number of peers to poll, which also bounds the metric series. */
 const MAX_PEERS = 100;
-/** Consecutive failed polls until a peer counts as down. */
 const FAILURES_UNTIL_DOWN = 2;
 
 export interface TesseraPeersParts {
@@ -126,7 +125,6 @@ export class TesseraPeers {
     });
   }
 
-  /** Returns the latest results, omitting peers whose state is not known yet. */
   status(): PeerStatus[] {
     return [...this.#peers].flatMap(([url, { name, up, error, expiresAt }]) =>
       up === undefined
@@ -143,7 +141,6 @@ export class TesseraPeers {
     );
   }
 
-  /** Renders `quorum_tessera_peer_up`, with one series per peer. */
   metrics(labels: MetricLabels): string {
     const lines = [...this.#peers.values()].flatMap(({ name, up }) => {
       if (up === undefined) return [];

@@ -38,7 +38,6 @@ export interface TesseraSidecar {
 const Q2T_PORT = 9101;
 /** How long requests in flight may take once the sidecar stops. Idle connections close at once. */
 const STOP_MS = 5_000;
-/** Maximum body size of `POST /reach`. */
 const MAX_BODY_BYTES = 16 * 1024;
 
 /** Starts the two listeners: mutual TLS for operator and monitoring, and plain status codes for the kubelet. */

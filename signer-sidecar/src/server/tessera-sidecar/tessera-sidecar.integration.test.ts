@@ -147,7 +147,7 @@ describe('Tessera sidecar listeners', () => {
     });
   }
 
-  it('serve status, metrics and evidence to the operator', async () => {
+  it('serves status, metrics and evidence to the operator', async () => {
     const client = await leaf(operator, OPERATOR);
     const status = await get('/status', client);
     const { notAfter, sha256 } = JSON.parse(status.body).certificate.file;
@@ -174,7 +174,7 @@ describe('Tessera sidecar listeners', () => {
     expect((await get('/status', client, 'POST')).status).toBe(405);
   });
 
-  it("accept the organization's monitoring certificate and refuse other clients", async () => {
+  it("accepts the organization's monitoring certificate and refuses other clients", async () => {
     await expect(get('/status')).rejects.toThrow();
     await expect(get('/status', await leaf(untrustedCa, OPERATOR))).rejects.toThrow();
     // An organization's CA cannot issue operator certificates, under any URI.
@@ -187,7 +187,7 @@ describe('Tessera sidecar listeners', () => {
     expect((await get('/status', await leaf(organization, 'quorum-operator://demo/alpha/node/n'))).status).toBe(403);
   });
 
-  it("answer probes with bare status codes that follow Tessera's health", async () => {
+  it("answers probes with bare status codes that follow Tessera's health", async () => {
     const probe = async (path: string) => {
       const response = await fetch(`http://127.0.0.1:${tesseraSidecar.probesPort}${path}`);
       return [response.status, await response.text()];
@@ -224,7 +224,7 @@ describe('Tessera sidecar listeners', () => {
       { missingKeys: ['a2V5'], database: { state: 'reachable' } },
     ],
   ])(
-    'report Tessera as live but not ready without %s, and name the cause',
+    'reports Tessera as live but not ready without %s, and names the cause',
     async (_, take, expectedStatus) => {
       const [before, had] = [database, keys];
       const probe = async (path: string) =>
@@ -249,7 +249,7 @@ describe('Tessera sidecar listeners', () => {
     60_000,
   );
 
-  it('finish a request that is in flight when the sidecar stops', async () => {
+  it('finishes a request that is in flight when the sidecar stops', async () => {
     let stopped: Promise<void> | undefined;
     tessera.prependListener('request', ({ url }) => {
       if (url === '/metrics') stopped = tesseraSidecar.stop();

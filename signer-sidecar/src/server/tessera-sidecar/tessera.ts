@@ -15,7 +15,6 @@ export class Tessera {
     this.#sender = sender;
   }
 
-  /** Whether `GET /upcheck` returns 200 within two seconds. */
   async up(): Promise<boolean> {
     try {
       await this.#get('/upcheck');
@@ -25,12 +24,10 @@ export class Tessera {
     }
   }
 
-  /** Returns Tessera's raw metrics, or undefined if it does not respond. */
   async metrics(): Promise<string | undefined> {
     return this.#get('/metrics').catch(() => undefined);
   }
 
-  /** Returns Tessera's version and public keys, omitting whichever request fails. */
   async facts(): Promise<{ version?: string; publicKeys?: string[] }> {
     const [version, keys] = await Promise.all([
       this.#get('/version').catch(() => undefined),
@@ -66,7 +63,6 @@ export class Tessera {
   }
 }
 
-/** Parses `{"keys":[{"key":"…"}]}`. */
 function parseKeys(text: string): string[] {
   try {
     const { keys } = JSON.parse(text) as { keys?: { key?: unknown }[] };

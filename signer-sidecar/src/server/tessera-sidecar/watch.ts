@@ -8,7 +8,6 @@ import type { P2p } from './p2p.ts';
 import type { Tessera } from './tessera.ts';
 import { WriteProbe } from './write-probe.ts';
 
-/** Consecutive failed checks until the database counts as unreachable. */
 const FAILURES_UNTIL_DOWN = 2;
 
 export interface TesseraObservation {
@@ -55,7 +54,6 @@ export class TesseraWatch {
     return this.#last.observation;
   }
 
-  /** Whether Tessera responds, has its keys, knows its peers and reaches its database. */
   async ready(): Promise<boolean> {
     const { up, missingKeys, database, introduced } = await this.get();
     return up && missingKeys.length === 0 && introduced && database.state !== 'unreachable';
