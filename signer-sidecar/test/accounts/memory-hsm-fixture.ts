@@ -9,7 +9,6 @@ export const noCheckpoints = { firstEntries: 1e9, everyEntries: 1e9, everySecond
 export class MemoryHsm implements HsmClient {
   readonly account: Account;
   readonly #key: SigningKey;
-  /** Number of signatures so far. */
   signed = 0;
   /** If set, awaited before each signature. It may throw. */
   before: ((digest: Uint8Array) => Promise<void>) | undefined;

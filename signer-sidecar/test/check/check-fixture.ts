@@ -38,7 +38,6 @@ export interface Device {
   objects(): string[];
 }
 
-/** Creates a fresh copy of the tokens, and the configuration that checks it. */
 export async function deviceOf(
   { record, options, directory: parent }: TestToken,
   given: DeviceOptions = {},

@@ -19,11 +19,7 @@ export class P11KitServer {
     this.#process = child;
   }
 
-  /**
-   * Serves existing SoftHSM tokens.
-   * @param softHsmConfig SOFTHSM2_CONF
-   * @param socket path of the Unix socket to create
-   */
+  /** Serves existing SoftHSM tokens on a new Unix socket. `softHsmConfig` is the value of SOFTHSM2_CONF. */
   static async start(softHsmConfig: string, socket: string, labels: readonly string[]): Promise<P11KitServer> {
     const tokens = labels.map((label) => `pkcs11:token=${encodeURIComponent(label)}`);
     const args = ['--foreground', '--provider', SOFTHSM_MODULE, '--name', socket, ...tokens];
@@ -38,12 +34,10 @@ export class P11KitServer {
     return new P11KitServer(socket, child);
   }
 
-  /** The environment with which the client module reaches this server. */
   get environment(): Record<string, string> {
     return { P11_KIT_SERVER_ADDRESS: `unix:path=${this.#socket}` };
   }
 
-  /** Kills the server and its connections. */
   async stop(): Promise<void> {
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
     const exited = once(this.#process, 'exit');

@@ -71,7 +71,6 @@ const CURVE = ['ECMULT_GEN_PREC_BITS=4', 'ECMULT_WINDOW_SIZE=15', 'USE_ENDOMORPH
   process.arch === 'x64' ? ['USE_ASM_X86_64=1'] : [],
 );
 
-/** Builds the module once with gcc and returns its path. */
 function ensureNetworkHsmModule(log: (line: string) => void = () => {}): Promise<string> {
   return ensureBuilt('network-hsm', import.meta.dirname, ['module.c'], log, async (target) => {
     const resolve = createRequire(import.meta.url).resolve;
@@ -116,12 +115,11 @@ export class NetworkHsm {
     return hsm;
   }
 
-  /** The environment with which a process finds the device. */
   get environment(): Record<string, string> {
     return { STAND_IN_HSM: this.directory };
   }
 
-  /** Stores a secp256k1 key for the token's first user, as another program would. @param id CKA_ID, hex */
+  /** Stores a secp256k1 key for the token's first user, as another program would. `id` is the CKA_ID in hex. */
   addKey(serial: string, id: string, label: string, flag?: keyof typeof KEY_FLAGS): void {
     const lines = [label, randomBytes(32).toString('hex'), `0 ${flag === undefined ? 0 : KEY_FLAGS[flag]}`];
     writeFileSync(join(this.directory, 'tokens', serial, 'keys', id), `${lines.join('\n')}\n`);
@@ -132,7 +130,7 @@ export class NetworkHsm {
     return join(this.directory, `pin-${serial}`);
   }
 
-  /** Changes some of the device's settings. They take effect before the next call. */
+  /** Changes take effect before the module's next call. */
   control(changes: NetworkHsmControl): void {
     this.#control = { ...this.#control, ...changes };
     const lines = Object.entries(this.#control).map(([name, value]) => `${name} ${value}\n`);

@@ -1,9 +1,6 @@
 import type { Store } from '../../src/adapters/store/store.ts';
 
-/**
- * Makes transactions that insert into this table fail at COMMIT.
- * @returns a function that removes the fault
- */
+/** Makes inserts into this table fail at COMMIT. Returns a function that removes the fault. */
 export async function failCommits(store: Store, table: string): Promise<() => Promise<void>> {
   await store.query(`CREATE FUNCTION no_commit() RETURNS trigger LANGUAGE plpgsql AS $$
     BEGIN RAISE EXCEPTION 'no room on the disk'; END $$`);

@@ -1,6 +1,4 @@
-/**
- * Runs the distribution's PgBouncer in front of a test server. Only addresses, TLS, logins and the pool mode are set.
- */
+/** Runs the distribution's PgBouncer in front of a test server, with otherwise default settings. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';

@@ -31,7 +31,6 @@ export interface PasswordLogin {
   readonly password: string;
 }
 
-/** Returns the bin folder of the newest installed server, if any. */
 export function postgresBinaries(): string | undefined {
   const base = '/usr/lib/postgresql';
   if (!existsSync(base)) return undefined;
@@ -81,7 +80,6 @@ export class TestPostgres {
     return postgres;
   }
 
-  /** PID of the postmaster, if it is running. */
   get pid(): number | undefined {
     return this.#server?.pid;
   }
@@ -143,10 +141,7 @@ export class TestPostgres {
     return { config: { ...server, database: 'managed', user, passwordFile }, password };
   }
 
-  /**
-   * Starts a streaming replica with the same certificates. @param port the port at which the replica reaches this
-   * server
-   */
+  /** Starts a streaming replica with the same certificates. It reaches this server at `port`. */
   async replica(port = this.config.port): Promise<TestPostgres> {
     const replica = new TestPostgres(this.#binaries, mkdtempSync(join(tmpdir(), 'quorum-pg-')), await freePort());
     const data = join(replica.directory, 'data');

@@ -35,7 +35,6 @@ export class SoftDevice {
     this.#directory = directory;
   }
 
-  /** Creates a device with the empty tokens `accounts` and `service`. */
   static async create(folder: string): Promise<SoftDevice> {
     const device = new SoftDevice(mkdtempSync(join(folder, 'device-')));
     writeSoftHsmConfig(device.#directory);

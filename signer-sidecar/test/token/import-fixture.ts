@@ -61,7 +61,6 @@ export class ImportBench {
     });
   }
 
-  /** Runs the token Job. */
   init(keys: TokenConfig['account']['keys'], changes: object = {}): ReturnType<typeof initToken> {
     const secret: TokenSecret = {
       read: async () => this.secretObject,
@@ -81,7 +80,7 @@ export class ImportBench {
     this.#administer('softhsm2-util', [...key, '--serial', serial, '--pin', PIN, ...flags]);
   }
 
-  /** @param flags for the private key object @param publicOf the key whose public half is written */
+  /** `flags` apply to the private key object. The public key object is taken from `publicOf`. */
   pkcs11Import(pem: string, label: string, id: string, flags: readonly string[] = [], publicOf: string = pem): void {
     const der = createPublicKey(publicOf).export({ type: 'spki', format: 'der' });
     const names = ['--label', label, '--id', id];

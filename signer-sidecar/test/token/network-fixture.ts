@@ -1,14 +1,10 @@
-/** Generates keys on the network HSM stand-in. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { NetworkHsm, NetworkToken } from '../network-hsm/network-hsm.ts';
 
-/**
- * Generates the missing keys in a child process, because a process can initialize only one module.
- * @throws Error if the child process fails
- */
+/** Uses a child process, because a process can initialize only one module. */
 export async function makeNetworkKeys(
   device: Pick<NetworkHsm, 'modulePath' | 'environment'>,
   token: NetworkToken,

@@ -16,10 +16,7 @@ export interface TestToken {
   readonly directory: string;
 }
 
-/**
- * Creates real SoftHSM tokens in a temporary folder, packed as the token Job packs them, with options for the account
- * token. The PIN is written to a file in the same folder.
- */
+/** Creates real SoftHSM tokens, packed as the token Job packs them. `options` are for the account token. */
 export async function makeTestToken(keys: readonly string[] = ['default'], pin = '48151623'): Promise<TestToken> {
   const directory = mkdtempSync(join(tmpdir(), 'quorum-token-'));
   const { archive, record } = await createTokens(
@@ -49,7 +46,6 @@ export async function makeTestToken(keys: readonly string[] = ['default'], pin =
   };
 }
 
-/** Deletes all EC keys from a token. */
 export function removeKeys(session: Session): void {
   for (const kind of [ObjectClass.PRIVATE_KEY, ObjectClass.PUBLIC_KEY]) {
     for (const one of [...session.find({ class: kind, keyType: KeyType.EC })]) one.destroy();

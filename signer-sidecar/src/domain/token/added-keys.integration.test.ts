@@ -1,4 +1,3 @@
-/** Keys that the token Job adds to a SoftHSM token, combined with PIN rotations, restarts and restores. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
@@ -101,7 +100,7 @@ async function status() {
   return (await post(gateway!.ports.ops, pki, '', { method: 'GET', path: '/status', client })).body.signer;
 }
 
-/** Signs a message. @returns the address that signed, or the HSM's error code */
+/** Signs a message and returns the address that signed, or the HSM's error code. */
 async function signer(address: string): Promise<string> {
   const { body } = await send('/', rpc('personal_sign', ['0x6869', address]));
   return body.result ? verifyMessage('hi', body.result) : body.error.data.hsmCode;

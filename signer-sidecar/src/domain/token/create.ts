@@ -45,7 +45,6 @@ export async function createTokens(
   return { archive: await packDirectory(tokens), ...made };
 }
 
-/** Generates the missing keys in a SoftHSM archive. @throws HsmError */
 export async function addKeysToArchive(
   modulePath: string,
   directory: string,
@@ -99,10 +98,7 @@ function emptyTokens(directory: string): string {
   return tokens;
 }
 
-/**
- * Handles the tokens in sequence, because they may be two users of one token. @param between runs before any service
- * key is generated
- */
+/** Runs in sequence, because both may be users of one token. `between` runs before any service key is generated. */
 async function bothTokens(
   modulePath: string,
   account: Located<TokenRequest>,
@@ -136,7 +132,6 @@ async function oneToken(
   });
 }
 
-/** Whether a token's record lists all requested keys. */
 export function hasAll(known: ServiceTokenRecord, { keys, sealing }: Pick<TokenRequest, 'keys' | 'sealing'>): boolean {
   const named = keys.every(({ name }) => known.keys.some((key) => key.name === name));
   return named && (sealing !== true || known.sealing !== undefined);

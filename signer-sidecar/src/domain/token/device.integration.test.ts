@@ -1,4 +1,4 @@
-/** Runs the `token-init` program against the stand-in module, as a device with existing tokens. */
+/** Runs `token-init` against the stand-in module, as a device with existing tokens. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

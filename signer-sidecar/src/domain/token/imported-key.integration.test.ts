@@ -1,4 +1,3 @@
-/** The token Job with keys that softhsm2-util and pkcs11-tool imported into a real SoftHSM. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -40,7 +40,6 @@ export function findImportedKey(session: Session, address: string, field: string
   throw new ImportedKeyError(`${field}.imported: the key of ${key.address} ${problem}.`);
 }
 
-/** Describes a key's requirements and some of the token's keys, for the message about a missing key. */
 export function describeAvailableKeys(session: Session): string {
   const found = listKeyIds(session)
     .slice(0, 8)
@@ -54,7 +53,6 @@ export function describeAvailableKeys(session: Session): string {
   return `${KEY_PAIR} Found: ${found.map(({ address, label }) => `${address} (label ${label})`).join(', ') || 'none'}.`;
 }
 
-/** Returns why an imported or restored key is unusable, or undefined if it is usable. */
 export function problemOf(session: Session, key: HsmKey, exportable: boolean): string | undefined {
   const again = 'Delete it from the token and import it again';
   if (!isProtected(key.attributes, exportable))
@@ -68,7 +66,7 @@ export function problemOf(session: Session, key: HsmKey, exportable: boolean): s
   return canSign(session, key) ? undefined : `has a private key object that belongs to another address. ${again}`;
 }
 
-/** Builds the error for a key without the opt-in. @param address absent if the token has no usable public key for it */
+/** `address` is absent if the token has no usable public key for the key. */
 export function optInMissing(field: string, label: string, address?: string): ImportedKeyError {
   const which = address === undefined ? '' : ` (${address})`;
   return new ImportedKeyError(

@@ -1,4 +1,3 @@
-/** Finds and logs in to tokens for the token Job. */
 import type { Module, Session } from 'graphene-pk11';
 import { fromPkcs11, HsmError } from '../../adapters/hsm/errors.ts';
 import { describeToken, findSlot, listTokens, login, openModule, openSession } from '../../adapters/hsm/module.ts';

@@ -1,5 +1,3 @@
-/** Backup under wrap, replacement devices and separate logins, with real SoftHSM tokens, the token Job and gateways. */
-
 import { OPERATOR_URI } from '@quorum-operator/common/base/names.ts';
 import type { TokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
 import type { SerialChange, TokenFile } from '@quorum-operator/common/contracts/token-file.ts';

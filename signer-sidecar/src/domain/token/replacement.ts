@@ -142,10 +142,7 @@ interface PublicKeyObservation {
   readonly address: string;
 }
 
-/**
- * Matches accounts against the public keys visible without a login. If none are visible, the proof waits for the first
- * login.
- */
+/** Matches accounts against the public keys visible without a login. If there are none, the first login proves them. */
 function accountsByPublicKey(
   { accounts, serviceAddress }: Replacement,
   observed: readonly PublicKeyObservation[],

@@ -10,7 +10,6 @@ import { type Located, withLogin } from './logins.ts';
 /** Fixed text, so the signature over it is valid for no transaction and no message. */
 const DIGEST: Buffer = hash('sha256', 'quorum-operator: key access check', 'buffer');
 
-/** Whether the session's login produces a signature that recovers to the key's address. @throws HsmError */
 export function canSign(session: Session, key: KeyName): boolean {
   return keyAccess(session, key, DIGEST) === 'signs';
 }

@@ -1,4 +1,4 @@
-/** Parses the options of debug_traceTransaction. The node's request is built from known fields and never copied. */
+/** The node's request is built from known options and never copied from the client's. */
 import { invalidParams } from '../../base/errors.ts';
 
 /** GoQuorum runs every other value of `tracer` as JavaScript (eth/tracers/tracer.go). */
@@ -27,7 +27,7 @@ export interface TraceRequest {
 
 const invalid = (why: string, action: string) => invalidParams(`invalid argument 1: ${why}`, { action });
 
-/** Longer timeouts and deeper reexecs are lowered to the limit. @throws RpcError */
+/** Longer timeouts and deeper reexecs are lowered to the limit. */
 export function parseTrace(params: unknown, maxTimeoutMs: number): TraceRequest {
   const [hash, options] = Array.isArray(params) ? params : [];
   if (typeof hash !== 'string' || !/^0x[0-9a-f]{64}$/i.test(hash)) {

@@ -1,7 +1,4 @@
-/**
- * Tests which calls reach geth's debug API, with a stand-in that records them. differential.integration.test.ts uses
- * real GoQuorum.
- */
+/** Uses a stand-in geth that records debug calls. differential.integration.test.ts uses real GoQuorum. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -46,11 +46,7 @@ export class Tracing {
     this.#free = concurrency;
   }
 
-  /**
-   * Traces a transaction within the timeout, which includes queueing.
-   * @param user `identityKey`
-   * @throws RpcError
-   */
+  /** The timeout includes queueing. `user` is an `identityKey`. */
   async trace(params: unknown, user: string, budget: ResponseBudget): Promise<unknown> {
     const request = parseTrace(params, this.#timeoutMs);
     if (!this.#admitted.enter(user)) throw tooManyTraces();

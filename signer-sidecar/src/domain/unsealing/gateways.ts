@@ -1,4 +1,3 @@
-/** Requests the unsealing of keys from a signer's gateways, trying each in turn with retries. */
 import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';

@@ -8,7 +8,6 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:
 const SALT_BYTES = 8;
 const ROUNDS = 1_000;
 
-/** @returns `ENC(…)` */
 export function encryptProperty(text: string, secret: string): string {
   const salt = randomBytes(SALT_BYTES);
   const { key, iv } = derive(secret, salt);

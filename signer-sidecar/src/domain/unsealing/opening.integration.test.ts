@@ -1,4 +1,3 @@
-/** Tests that a gateway with a real token unseals Tessera keys only for the TesseraNode that owns them. */
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -25,14 +25,10 @@ import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
 
 export const OPEN_PATH = '/v1/tessera-keys/open';
-/**
- * A TesseraNode has at most 32 keys, and a failed start is retried. The burst covers two starts, followed by one key
- * per five seconds.
- */
+/** A TesseraNode has at most 32 keys. The burst covers two starts, followed by one key per five seconds. */
 const RATE = { perSecond: 0.2, burst: 64, maxKeys: 1_000 };
 
 export interface KeyOpeningParts {
-  /** This gateway's organization. */
   readonly organization: string;
   /** Label of the service token, for the audit log. */
   readonly tokenLabel: string;

@@ -1,4 +1,3 @@
-/** Tests the init container that provides Tessera's keys, against stand-in gateways on real TLS servers. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';

@@ -30,7 +30,7 @@ export class KeysError extends Error {
   }
 }
 
-/** Writes the key files and, if configured, Tessera's configuration and master secret. @throws KeysError */
+/** Also writes Tessera's configuration and master secret, if configured. Throws KeysError. */
 export async function provideKeys(config: TesseraKeysConfig, log: Logger): Promise<void> {
   const until = performance.now() + config.patienceSeconds * 1_000;
   ensureFolder(config.directory);
@@ -117,10 +117,7 @@ function readKeyFile(file: string): Buffer {
   }
 }
 
-/**
- * Builds Tessera's unlocked key file. The file stays in memory, and encrypting it would need a password stored next to
- * it.
- */
+/** Tessera's unlocked format. The file stays in memory, and encrypting it would need a password stored next to it. */
 function keyFile(privateKey: Buffer): Buffer {
   return Buffer.from(JSON.stringify({ type: 'unlocked', data: { bytes: privateKey.toString('base64') } }));
 }

@@ -1,4 +1,3 @@
-/** Tests a gateway that starts while its database is down, with a real token and a real Postgres. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';

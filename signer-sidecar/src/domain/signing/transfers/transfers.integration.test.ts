@@ -1,4 +1,4 @@
-/** Tests REST transfers with two gateways over TLS, one Postgres, one account, a real EVM and a real token. */
+/** Two gateways share one Postgres and one account, on a real EVM with a real token. */
 import { randomUUID } from 'node:crypto';
 import { getAddress, Interface, Wallet } from 'ethers';
 import { pino } from 'pino';
@@ -55,7 +55,6 @@ const send = async (body: object, options: { door?: number; user?: string; key?:
 const get = async (path: string, user = 'alice', scope = scopes): Promise<Reply> =>
   post(gateways[0]!.ports.door, pki, '', { method: 'GET', path, token: await tokens(user, scope) });
 
-/** Sends a transaction from the other account and waits until it is mined. */
 async function sendFromOtherAccount(to: string | undefined, data: string): Promise<{ contractAddress: string }> {
   const nonce = Number(await chain.rpc('eth_getTransactionCount', [otherAccount.address, 'pending']));
   const raw = await otherAccount.signTransaction({
